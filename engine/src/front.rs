@@ -412,6 +412,11 @@ pub(crate) async fn serve_with_pool(
     if let Some(source) = &source {
         database.set_replication(Arc::<ReplicationSource>::clone(source));
     }
+    using_reserve(database.init_postgres_version(probe.options.postgres_version, level)).await?;
+    let version = database.catalog.view(None).postgres_version();
+    if probe.options.postgres_version.is_some_and(|requested| requested != version) {
+        tracing::warn!(%version, "the volume keeps its version, because postgres_version applies only to new ones. Use `sextant volume set-version`");
+    }
     let server = probe.new_server(database, config).map_err(EngineError::Threads)?;
     server.set_volume_name(&config.volume);
     server.set_listen_address(config.listen);

@@ -93,6 +93,8 @@ pub struct EngineOptions {
     pub reported_settings: Vec<(String, String)>,
     /// The file in which ALTER SYSTEM stores the settings of the server. With it, other settings without an effect give a warning.
     pub auto_conf_file: Option<PathBuf>,
+    /// The version of PostgreSQL for a volume that this engine is the first to open. The default is the latest.
+    pub postgres_version: Option<sextant_values::PostgresVersion>,
 }
 
 impl EngineOptions {

@@ -22,6 +22,7 @@ use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use sextant_engine::types::PostgresVersion;
 use sextant_node::cluster_transport;
 use sextant_redo::SegmentLayout;
 
@@ -150,6 +151,8 @@ pub(crate) struct Layout {
     pub(crate) log_file_bytes: Option<u64>,
     /// Pages per protection group of a new volume, if not the default.
     pub(crate) pages_per_pg: Option<u64>,
+    /// The version of PostgreSQL for a new volume, if not the default.
+    pub(crate) postgres_version: Option<PostgresVersion>,
     /// The router's `pool_size`.
     pub(crate) pool_size: Option<u16>,
     /// The router's `hold_ms`, if not the default.
@@ -197,6 +200,7 @@ impl Layout {
             archive_key: None,
             tls_dir: None,
             pause_after_s: None,
+            postgres_version: None,
             cache_bytes: None,
             local_cache_bytes: None,
             storage_memory_bytes: None,
@@ -359,6 +363,9 @@ impl Layout {
                     self.pause_after_s
                         .iter()
                         .for_each(|after| option("--pause-after-s", after.to_string().into()));
+                    self.postgres_version
+                        .iter()
+                        .for_each(|version| option("--postgres-version", version.to_string().into()));
                     option("--cache-list", child.data.with_extension("pages").into());
                     out.extend(self.encryption_key.as_ref().map(|_| "--encrypted".into()));
                 }

@@ -21,6 +21,7 @@ use layout::{DEFAULT_BASE_PORT, Layout, NODES_PER_AZ, NODES_PER_AZ_MAX};
 use replicas::Replicas;
 use sextant_control::archive_key;
 use sextant_control::autoscale::{AutoscalePolicy, PolicyFileError};
+use sextant_engine::types::PostgresVersion;
 use sextant_node::identity::{DataDir, IdentityError};
 use sextant_node::logging::Format;
 use sextant_node::net::BindError;
@@ -96,6 +97,10 @@ struct Start {
     /// GiB
     #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
     pages_per_pg: Option<u64>,
+    /// Version of PostgreSQL for the volume: 15, 17 or 18. Applies at the first start only. Default: the environment variable
+    /// SEXTANT_POSTGRES_VERSION, or else 18
+    #[arg(long, value_name = "VERSION", value_parser = crate::volume::parse_version)]
+    postgres_version: Option<PostgresVersion>,
     /// Segment layout of the volume: full (the default), six segments with log and pages; or full-tail, three full and three
     /// log-only segments. Fixed at the first start.
     #[arg(long, value_name = "KIND")]
@@ -274,6 +279,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         return Err(DevError::RestsByLoad);
     }
     let mut layout = layout(&dir, kept, &start, by_load.as_ref())?;
+    layout.postgres_version = start.postgres_version;
     (layout.pause_after_s, layout.cache_bytes) = (start.pause_after_s, start.cache_bytes);
     layout.local_cache_bytes = start.local_cache_bytes;
     layout.storage_memory_bytes = start.storage_memory_bytes;

@@ -10,6 +10,7 @@ pub(crate) use endpoint_flags::parse_bytes;
 use endpoint_flags::{EndpointFlags, Seconds};
 use sextant_control::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
 use sextant_control::moment::{self, Moment, now_ms, parse_duration_or_never};
+use sextant_engine::types::PostgresVersion;
 use sextant_meta::managed::VolumeChange;
 use sextant_meta::{MetaClient, MetaError};
 use tables::BranchList;
@@ -78,7 +79,13 @@ pub(crate) enum EndpointVerb {
 #[derive(Debug, Subcommand)]
 pub(crate) enum VolumeVerb {
     /// Create an empty volume with an endpoint, and print its connection URL
-    Create(NewVolume),
+    Create {
+        #[command(flatten)]
+        new: NewVolume,
+        /// Version of PostgreSQL: 15, 17 or 18. This runs psql. Default: that of the controller's engines, which is 18
+        #[arg(long, value_name = "VERSION", value_parser = crate::volume::parse_version)]
+        postgres_version: Option<PostgresVersion>,
+    },
     /// Make a volume refuse to be dropped, deleted or reset, and keep it from expiring
     Protect(Named),
     /// Remove a volume's protection
@@ -172,7 +179,7 @@ impl Named {
 }
 
 impl NewVolume {
-    async fn create(&self, source: Source) -> Result<(), CommandError> {
+    async fn create(&self, source: Source, version: Option<PostgresVersion>) -> Result<(), CommandError> {
         let (name, manager) = (self.named.name.clone(), self.named.cluster.manager()?);
         let new = NewBranch {
             name,
@@ -180,16 +187,23 @@ impl NewVolume {
             expires_s: self.expires.flatten(),
             endpoint: self.endpoint.over(DEFAULT_ENDPOINT),
         };
-        self.named.report(&manager, &manager.create(&new).await?).await
+        self.named
+            .report(
+                &manager,
+                &manager.create_with_version(&new, version.map(|version| version.number().into())).await?,
+            )
+            .await
     }
 }
 
 pub(crate) async fn branch(verb: BranchVerb) -> Result<(), CommandError> {
     match verb {
         BranchVerb::Create { new, from: parent, at, schema_only: false } => {
-            new.create(Source::Data { parent, at }).await
+            new.create(Source::Data { parent, at }, None).await
         }
-        BranchVerb::Create { new, from: parent, at, .. } => new.create(Source::Schema { parent, at }).await,
+        BranchVerb::Create { new, from: parent, at, .. } => {
+            new.create(Source::Schema { parent, at }, None).await
+        }
         BranchVerb::List(cluster) => {
             Ok(cluster.ask.output.print(&BranchList(cluster.manager()?.list().await?))?)
         }
@@ -249,7 +263,7 @@ pub(crate) async fn endpoint(verb: EndpointVerb) -> Result<(), CommandError> {
 
 pub(crate) async fn volume(verb: VolumeVerb) -> Result<(), CommandError> {
     match verb {
-        VolumeVerb::Create(new) => new.create(Source::Empty).await,
+        VolumeVerb::Create { new, postgres_version } => new.create(Source::Empty, postgres_version).await,
         VolumeVerb::Protect(volume) => volume.change(VolumeChange::Protect(true), "is protected").await,
         VolumeVerb::Unprotect(volume) => {
             volume.change(VolumeChange::Protect(false), "is not protected").await

@@ -69,6 +69,9 @@ pub(crate) struct Options {
     /// Refuse to start if the volume does not exist; use it for clones and restored volumes. Default: create an empty volume
     #[arg(long)]
     must_exist: bool,
+    /// Version of PostgreSQL for a new volume: 15, 17 or 18. Default: the environment variable SEXTANT_POSTGRES_VERSION, or else 18
+    #[arg(long, value_name = "VERSION")]
+    postgres_version: Option<u32>,
     /// Name to give the volume's database; clients that request another name are refused. Default: its current name, "postgres" in
     /// a new volume. Volumes created by early builds accept any name until one is set here or by ALTER DATABASE
     #[arg(long, value_name = "NAME")]
@@ -204,6 +207,15 @@ impl Options {
         let file: Options = from_file(self.config.path())?;
         let mut options = EngineOptions::default();
         options.must_exist = self.must_exist || file.must_exist;
+        let version = self.postgres_version.or(file.postgres_version).map(|number| number.to_string());
+        let version = version
+            .or_else(|| std::env::var(crate::volume::VERSION_VARIABLE).ok().filter(|text| !text.is_empty()));
+        options.postgres_version = version
+            .map(|text| {
+                crate::volume::parse_version(&text)
+                    .map_err(|why| RoleError::Wrong(format!("postgres_version: {why}")))
+            })
+            .transpose()?;
         options.unix_socket = self.unix_socket.clone().or(file.unix_socket);
         options.auto_conf_file = self.auto_conf_file.clone().or(file.auto_conf_file);
         let split = |key: &str, entries: [&Vec<String>; 2]| {

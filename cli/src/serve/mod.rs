@@ -22,6 +22,7 @@ use std::pin::{Pin, pin};
 
 use clap::Args;
 use sextant_control::moment::{self, Moment};
+use sextant_engine::types::PostgresVersion;
 use sextant_node::logging::print_line;
 use sextant_node::shutdown;
 use sextant_redo::ClusterId;
@@ -85,6 +86,10 @@ pub(crate) struct Serve {
     /// A setting of PostgreSQL, such as max_connections=200; repeat for each. It overrides postgresql.conf in the data folder
     #[arg(long, short = 'c', value_name = "NAME=VALUE")]
     set: Vec<String>,
+    /// Version of PostgreSQL for the volume: 15, 17 or 18. Applies at the first start only. Default: the environment variable
+    /// SEXTANT_POSTGRES_VERSION, or else 18
+    #[arg(long, value_name = "VERSION", value_parser = crate::volume::parse_version)]
+    postgres_version: Option<PostgresVersion>,
     /// Folder of the scripts that the first start runs
     #[arg(long, value_name = "DIR", default_value = first_start::SCRIPTS_DIR)]
     init_scripts: PathBuf,

@@ -8,6 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use serde::de::IgnoredAny;
+use sextant_engine::types::PostgresVersion;
 use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE};
 use sextant_node::{config, disk_space, host_memory};
 use sextant_redo::SegmentLayout;
@@ -65,6 +66,7 @@ pub(super) struct Server {
     pub(super) sizes: Sizes,
     pub(super) listen: SocketAddr,
     pub(super) socket_dir: PathBuf,
+    pub(super) postgres_version: Option<PostgresVersion>,
 }
 
 /// A command line.
@@ -123,7 +125,15 @@ impl Server {
             if os_user::can_write(Path::new(SOCKET_DIR)) { SOCKET_DIR } else { "/tmp" }.into()
         });
         let socket_dir = std::path::absolute(&socket_dir).map_err(file_error("use", &socket_dir))?;
-        let server = Server { dir, state, settings, sizes, listen, socket_dir };
+        let server = Server {
+            dir,
+            state,
+            settings,
+            sizes,
+            listen,
+            socket_dir,
+            postgres_version: serve.postgres_version,
+        };
         server.check_files().map(|()| server)
     }
 
@@ -330,6 +340,9 @@ impl Server {
     fn add_writer_flags(&self, line: &mut Line, socket_dir: &Path) {
         line.value("--instance", INSTANCE).path("--unix-socket", self.socket_in(socket_dir));
         line.value("--cache-bytes", self.sizes.page_cache).path("--auto-conf-file", self.dir.join(AUTO_FILE));
+        if let Some(version) = self.postgres_version {
+            line.value("--postgres-version", version);
+        }
         let text = |path: &Path| path.display().to_string();
         let addresses =
             if self.listen.ip().is_unspecified() { "*".to_owned() } else { self.listen.ip().to_string() };

@@ -1,4 +1,4 @@
-//! `sextant volume`: `verify`, `encrypt`, `limit` and `drop`. `list` and `show` are in [`crate::inventory`], and `create` and `protect` in
+//! `sextant volume`: `verify`, `encrypt`, `limit`, `set-version` and `drop`. `list` and `show` are in [`crate::inventory`], and `create` and `protect` in
 //! [`crate::managed`].
 //!
 //! Invariants of `drop`: the plan is printed first, nothing changes without `--yes`, and a volume with a live
@@ -29,6 +29,9 @@ use plan::{Plan, State};
 
 mod limit;
 mod plan;
+mod version;
+
+pub(crate) use version::{VERSION_VARIABLE, parse_version};
 
 /// Polling interval while waiting for storage nodes to free their copies.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -64,6 +67,8 @@ pub(crate) enum Verb {
     },
     /// Show or change the limits on a volume's size and write rate. A change needs no restart
     Limit(limit::Options),
+    /// Raise a volume's version of PostgreSQL, in one transaction. This cannot be undone
+    SetVersion(version::Options),
     /// Permanently delete a volume that no engine has open, and free its space
     Drop(Drop),
     #[command(flatten)]
@@ -103,6 +108,8 @@ pub(crate) enum DropError {
     Meta(MetaError),
     #[error(transparent)]
     Managed(#[from] managed::CommandError),
+    #[error(transparent)]
+    Version(#[from] version::VersionError),
     #[error(
         "volume \"{name}\" is open at {holder}; nothing was changed. Stop that engine first, with `sextant endpoint stop` if it belongs to an endpoint; if it is dead, its lease expires \
          within {remaining_ms} ms: try again then"
@@ -126,6 +133,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
         Verb::Verify { name, verify } => return Ok(verify::run(verify, Some(name)).await?),
         Verb::Encrypt { name, target } => encrypt(&name, target).await?,
         Verb::Limit(options) => limit::run(options).await?,
+        Verb::SetVersion(options) => version::run(options).await?,
         Verb::Drop(drop) => drop_volume(drop).await?,
         Verb::Managed(verb) => managed::volume(verb).await?,
     }

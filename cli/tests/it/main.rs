@@ -120,6 +120,7 @@ mod old_definitions;
 mod operating;
 mod panels;
 mod pooling;
+mod postgres_versions;
 mod prewarm;
 mod processes;
 mod prometheus;

@@ -130,6 +130,17 @@ impl Server {
         self.connection.major_version()
     }
 
+    /// Returns the major version whose behaviour the server has. A session of Sextant may report another than its volume's.
+    pub(crate) async fn behaviour_version(&mut self, is_sextant: bool) -> Result<u32> {
+        if !is_sextant {
+            return Ok(self.major_version());
+        }
+        if !self.is_true("to_regproc('pg_catalog.sextant_postgres_version') IS NOT NULL").await? {
+            return Ok(15);
+        }
+        Ok(self.row("SELECT pg_catalog.sextant_postgres_version()").await?.text(0).parse().unwrap_or(15))
+    }
+
     pub(crate) async fn query(&mut self, sql: &str) -> Result<Vec<Row>> {
         self.connection.query(sql).await.map_err(|error| self.failed(error))
     }

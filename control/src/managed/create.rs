@@ -61,10 +61,29 @@ fn check_name(name: &str) -> Result<(), ManageError> {
 impl Manager {
     /// Creates a branch, and returns its URL.
     pub fn create<'a>(&'a self, new: &'a NewBranch) -> LocalFuture<'a, Result<String, ManageError>> {
+        self.create_with_version(new, None)
+    }
+
+    /// Like [`Manager::create`], with the major version of PostgreSQL for an empty volume.
+    pub fn create_with_version<'a>(
+        &'a self,
+        new: &'a NewBranch,
+        version: Option<u32>,
+    ) -> LocalFuture<'a, Result<String, ManageError>> {
         Box::pin(async move {
             check_name(&new.name)?;
             let controller = self.controller().await?;
             let id = self.build(new, &controller).await?;
+            if let Some(version) = version {
+                let target = url::once_reachable(&controller.url, &new.name, &self.notices).await;
+                let script = schema::version_script(version);
+                if let Err(error) =
+                    schema::load(&url::as_first_superuser(&target, &controller.url), script).await
+                {
+                    let _ = self.delete_record(&new.name, id).await;
+                    return Err(error);
+                }
+            }
             self.client.manage_volume(&new.name, VolumeChange::Finish { id }).await?;
             Ok(url::once_reachable(&controller.url, &new.name, &self.notices).await)
         })
@@ -154,9 +173,17 @@ impl Manager {
             .await
             .map_err(BranchError::from)?
             .map(|at| format!("{}+00", moment::text(at)));
-        let as_of: Vec<_> = at.iter().map(|at| ("sextant.as_of", at.as_str())).collect();
+        let mut settings: Vec<_> = at.iter().map(|at| ("sextant.as_of", at.as_str())).collect();
         let target = url::once_reachable(&controller.url, name, &self.notices).await;
-        let script = schema::dump(&url::with_settings(&controller.url, &parent.name, &as_of)).await?;
+        let version =
+            schema::postgres_version(&url::with_settings(&controller.url, &parent.name, &settings)).await?;
+        // A session that reports an earlier version cannot describe every object.
+        let number = version.to_string();
+        settings.extend(
+            (version > schema::FIRST_VERSION).then_some(("sextant.postgres_version", number.as_str())),
+        );
+        let script =
+            schema::dump(&url::with_settings(&controller.url, &parent.name, &settings), version).await?;
         self.create_empty(name, Some(parent)).await?;
         schema::load(&url::as_first_superuser(&target, &controller.url), script).await?;
         let limits = match self.client.volume_summary(&parent.name).await {

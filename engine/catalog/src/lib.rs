@@ -93,7 +93,7 @@ pub use objects::database::DatabaseInfo;
 pub use objects::domain::{DomainCheck, DomainInfo};
 pub use objects::event_trigger::EventTrigger;
 pub use objects::exclusion::{
-    Exclusion, check_exclusion, find_excluding_row, passes_exclusion_at_once, validate_exclusion,
+    Exclusion, TemporalKey, check_exclusion, find_excluding_row, passes_exclusion_at_once, validate_exclusion,
 };
 pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
@@ -107,6 +107,7 @@ pub use objects::index_clauses::{IndexClauses, KeyClauses};
 pub use objects::index_expr::IndexExpr;
 pub use objects::joint_statistics::{CommonCombination, FunctionalDependency, JointStatistics};
 pub use objects::large_objects::large_object_tables;
+pub use objects::not_null::NotNullConstraint;
 pub use objects::operator::OperatorInfo;
 pub use objects::operator_class::OperatorClass;
 pub use objects::policy::{
@@ -139,8 +140,8 @@ pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT_OPERATION, PUBL
 pub use privileges::kinds::{AclObjectKind, PrivilegeSet};
 pub use privileges::ownership::DefaultAclKey;
 pub use privileges::role::{
-    BOOTSTRAP_SUPERUSER_OID, Membership, ROLE_PG_CHECKPOINT, ROLE_PG_DATABASE_OWNER,
-    ROLE_PG_READ_ALL_SETTINGS, RoleInfo, RoleSettingsKey,
+    BOOTSTRAP_SUPERUSER_OID, Membership, ROLE_PG_CHECKPOINT, ROLE_PG_CREATE_SUBSCRIPTION,
+    ROLE_PG_DATABASE_OWNER, ROLE_PG_READ_ALL_SETTINGS, RoleInfo, RoleSettingsKey,
 };
 use query_layer::QueryLayer;
 pub use races::{DependencyTarget, concurrent_ddl_error, dropped_role, is_concurrent_ddl};

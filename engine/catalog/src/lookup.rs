@@ -40,13 +40,21 @@ pub struct NameResolver<'a> {
     temporary_schema: Option<&'a str>,
     /// The name of the session's database, or an empty string without a session and for stored text.
     database: &'a str,
+    /// The version that the session reports, which decides what system relations exist. The default is the volume's.
+    reported_version: Option<sextant_values::PostgresVersion>,
 }
 
 impl<'a> NameResolver<'a> {
     /// Creates a resolver. Without a snapshot, it finds no objects.
     #[must_use]
     pub fn new(view: Option<&'a CatalogSnapshot>, path: &'a [String]) -> NameResolver<'a> {
-        NameResolver { view, path, role: None, temporary_schema: None, database: "" }
+        NameResolver { view, path, role: None, temporary_schema: None, database: "", reported_version: None }
+    }
+
+    /// Returns a resolver that finds the system relations of this version.
+    #[must_use]
+    pub fn reporting(self, version: sextant_values::PostgresVersion) -> NameResolver<'a> {
+        NameResolver { reported_version: Some(version), ..self }
     }
 
     /// Returns a resolver that finds names only in the schemas on which `role` has USAGE.
@@ -287,7 +295,7 @@ impl<'a> NameResolver<'a> {
         let view = self.view?;
         let (namespace, name) = view.collation_name(oid)?;
         let has = |n: u32, name: &str| match n {
-            PG_CATALOG => known::by_name(name).is_some(),
+            PG_CATALOG => known::by_name(name).is_some_and(|found| view.follows(found.first_version())),
             n => view.find_collation(n, name).is_some(),
         };
         if self.finds(view, (namespace, &name), has) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast::Query;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, PostgresVersion, SqlError, SqlResult, SqlType};
 
 use super::{CatalogSnapshot, ColumnInfo, RoutineInfo, RuleInfo};
 
@@ -112,6 +112,20 @@ pub trait QueryLayer: Debug + Sync {
     /// Returns the OID of a built-in relation whose rows are computed.
     fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32>;
 
+    /// Like [`QueryLayer::relation_columns`], for a version of PostgreSQL.
+    fn relation_columns_in(
+        &self,
+        _: PostgresVersion,
+        oid: u32,
+    ) -> Option<&'static [(&'static str, SqlType)]> {
+        self.relation_columns(oid)
+    }
+
+    /// Like [`QueryLayer::relation_oid`], for a version of PostgreSQL.
+    fn relation_oid_in(&self, _: PostgresVersion, schema: Option<&str>, name: &str) -> Option<u32> {
+        self.relation_oid(schema, name)
+    }
+
     /// Returns the name of a built-in function, quoted if necessary.
     fn function_name(&self, oid: u32) -> Option<String>;
 
@@ -151,7 +165,8 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn builtin_row_type(&self, schema: Option<&str>, name: &str) -> Option<SqlType> {
         let element = name.strip_prefix('_');
-        let relation = self.query_layer?.relation_oid(schema, element.unwrap_or(name))?;
+        let relation =
+            self.query_layer?.relation_oid_in(self.postgres_version(), schema, element.unwrap_or(name))?;
         let row = SqlType::from_oid_unchecked(relation + ROW_TYPE_OID_OFFSET);
         if element.is_some() { row.array() } else { Some(row) }
     }
@@ -161,7 +176,8 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn builtin_row_fields(&self, ty: SqlType) -> Option<&'static [(&'static str, SqlType)]> {
         let relation = ty.element().unwrap_or(ty).oid.checked_sub(ROW_TYPE_OID_OFFSET);
-        self.query_layer?.relation_columns(relation.filter(|oid| *oid < crate::FIRST_USER_OID)?)
+        let relation = relation.filter(|oid| *oid < crate::FIRST_USER_OID)?;
+        self.query_layer?.relation_columns_in(self.postgres_version(), relation)
     }
 
     /// Fails with 0A000 for a type from [`CatalogSnapshot::builtin_row_type`], whose fields may change in an upgrade.

@@ -88,6 +88,15 @@ impl Catalog {
         self.raise_format(space::FORMAT_WITH_FOREIGN_PARTITIONS, FeatureLevel::REGISTRIES, what).await
     }
 
+    /// Raises the volume's format before it gets a version or a constraint that earlier builds would misread.
+    pub async fn require_later_versions_format(&self, what: &'static str) -> SqlResult<()> {
+        if !self.view(None).has_object_tables() {
+            return Err(SqlError::unsupported("this feature in a catalog of release 0.2.0")
+                .hint("Finish the upgrade, and restart the writer, which migrates the catalog."));
+        }
+        self.raise_format(space::FORMAT_WITH_LATER_VERSIONS, FeatureLevel::REGISTRIES, what).await
+    }
+
     /// Raises the cluster to `level` and then the volume to `format`, so that older builds refuse it.
     pub(crate) async fn raise_format(
         &self,

@@ -2,17 +2,15 @@
 
 use std::fmt::Write;
 
-use sextant_values::{Datum, FormatContext, SqlType, to_text};
+use sextant_values::{Array, Datum, FormatContext, SqlType, TypeCategory, to_text};
 
 use super::Expr;
 
 impl Expr {
-    /// Like [`Expr::to_text`], for an expression of type `ty`. A constant does not tell by itself that it is a `tid`.
+    /// Like [`Expr::to_text`], for an expression of type `ty`, which a constant does not tell by itself.
     pub fn to_text_as(&self, ty: SqlType, names: &dyn Fn(usize) -> String) -> String {
         match self {
-            Expr::Const(tid @ Datum::Int8(_)) if ty.oid == SqlType::TID.oid => {
-                sextant_parser::quote_literal(&to_text(tid, ty, &FormatContext::default()))
-            }
+            Expr::Const(value) => typed_constant(value, ty),
             _ => self.to_text(names),
         }
     }
@@ -57,6 +55,10 @@ impl Expr {
                 format!("({} IS {not}{})", a.to_text(names), if *wanted { "TRUE" } else { "FALSE" })
             }
             Expr::In(a, items, ty, not) => {
+                if let Some(array) = constant_array(items, *ty) {
+                    let test = if *not { "<> ALL" } else { "= ANY" };
+                    return format!("({} {test} ({array}))", a.to_text_as(*ty, names));
+                }
                 let not = if *not { "NOT " } else { "" };
                 let items: Vec<String> = items.iter().map(|item| item.to_text_as(*ty, names)).collect();
                 format!("({} {not}IN ({}))", a.to_text_as(*ty, names), items.join(", "))
@@ -100,8 +102,10 @@ impl Expr {
                 ("subscript", [of, at @ ..]) => format!("({})[{}]", of.to_text(names), list(at, "][")),
                 (name, [one]) if call.function.is_operator() => format!("({name} {})", one.to_text(names)),
                 (name, args) if call.function.is_operator() => {
-                    format!("({})", list(args, &format!(" {name} ")))
+                    let typed = args.iter().zip(&call.arg_types).map(|(arg, ty)| arg.to_text_as(*ty, names));
+                    format!("({})", typed.collect::<Vec<_>>().join(&format!(" {name} ")))
                 }
+                (name @ ("current_user" | "session_user"), []) => name.to_uppercase(),
                 (name, args) => format!("{name}({})", list(args, ", ")),
             },
             Expr::Quantified(of) => {
@@ -120,6 +124,35 @@ impl Expr {
             Expr::NextVal(sequence) => format!("nextval('{}')", sequence.name),
         }
     }
+}
+
+/// Formats a constant with a cast, unless its literal has the type by itself.
+fn typed_constant(value: &Datum, ty: SqlType) -> String {
+    match value {
+        Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_)
+            if ty.oid != SqlType::TID.oid
+                && value.as_i64().is_some_and(|n| (0..=i32::MAX.into()).contains(&n)) =>
+        {
+            constant(value)
+        }
+        Datum::Numeric(n) if !n.is_negative() && n.scale() > 0 => constant(value),
+        Datum::Null | Datum::Bool(_) | Datum::Enum(_) | Datum::Oid(_) => constant(value),
+        _ if SqlType::from_oid(ty.oid).is_none() || ty.category() == TypeCategory::Pseudo => constant(value),
+        _ => {
+            let literal = sextant_parser::quote_literal(&to_text(value, ty, &FormatContext::default()));
+            format!("{literal}::{}", if ty.oid == SqlType::BPCHAR.oid { "bpchar" } else { ty.name() })
+        }
+    }
+}
+
+/// Formats a list of several constants as an array literal, as PostgreSQL shows an IN list.
+fn constant_array(items: &[Expr], ty: SqlType) -> Option<String> {
+    let value = |item: &Expr| if let Expr::Const(value) = item { Some(value.clone()) } else { None };
+    let values: Vec<Datum> = items.iter().map(value).collect::<Option<_>>()?;
+    let array = SqlType::from_oid(ty.oid)?.array().filter(|_| values.len() > 1)?;
+    let text = to_text(&Datum::array(Array::from_items(ty, values)), array, &FormatContext::default());
+    let name = if ty.oid == SqlType::BPCHAR.oid { "bpchar" } else { ty.name() };
+    Some(format!("{}::{name}[]", sextant_parser::quote_literal(&text)))
 }
 
 fn constant(datum: &Datum) -> String {

@@ -33,7 +33,7 @@ pub fn index_column_domain(view: &CatalogSnapshot, relation: &Relation, n: usize
 /// Returns the column names of a relation or composite type in the order of their numbers, with `None` for a dropped
 /// column. Returns `None` if the OID belongs to neither.
 pub(crate) fn column_names(view: &CatalogSnapshot, oid: u32) -> SqlResult<Option<Vec<Option<String>>>> {
-    if let Some(columns) = view.query_layer()?.relation_columns(oid) {
+    if let Some(columns) = view.query_layer()?.relation_columns_in(view.postgres_version(), oid) {
         return Ok(Some(columns.iter().map(|(name, _)| Some((*name).to_owned())).collect()));
     }
     let names = |columns: &[ColumnInfo]| -> Vec<Option<String>> {

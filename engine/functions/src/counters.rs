@@ -36,7 +36,14 @@ fn sum(cx: &EvalCx<'_>, a: &[Datum], counters: &[R]) -> SqlResult<Datum> {
     with_stats(cx, a, |stats| counters.iter().map(|counter| stats.get(*counter)).sum())
 }
 
+fn variadic_statistics() -> sextant_values::SqlError {
+    sextant_values::SqlError::unsupported("restoring statistics from a VARIADIC array")
+}
+
 pub(super) static ALL: &[SessionFunction] = &[
+    // The binder passes the arguments of these two to routines, unless they come in a VARIADIC array.
+    function!(volatile "pg_restore_relation_stats", variadic [ANY] -> BOOL, |_, _| Err(variadic_statistics())),
+    function!(volatile "pg_restore_attribute_stats", variadic [ANY] -> BOOL, |_, _| Err(variadic_statistics())),
     function!(stable "pg_stat_get_live_tuples", [OID] -> INT8, |cx, a| {
         Ok(cx.catalog_snapshot()?.table(oid(a)).map_or(Datum::Int8(0), |table| live_tuples(table)))
     }),

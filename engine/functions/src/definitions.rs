@@ -155,7 +155,7 @@ fn definition(
         |n: usize| key_with_clauses(cx, view, table, (&index.columns[n], clauses.for_key_column(n)), pretty);
     let parts = index.declared_column_order().into_iter().map(part);
     let parts: Vec<String> = parts.collect::<SqlResult<_>>()?;
-    let unique = if index.unique { "UNIQUE " } else { "" };
+    let unique = if index.unique || index.temporal_key().is_some() { "UNIQUE " } else { "" };
     let predicate = predicate(cx, view, (index, table), pretty)?;
     let predicate = predicate.map(|condition| format!(" WHERE {condition}"));
     Ok(format!(
@@ -179,8 +179,8 @@ fn included(index: &IndexInfo, table: &TableInfo) -> String {
 }
 
 /// Implements `pg_get_constraintdef`. A constraint backed by an index is stored under the index's OID.
-fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
-    let constraint = stored_oid(constraint);
+fn of_constraint(cx: &EvalCx<'_>, shown: u32, pretty: bool) -> SqlResult<Datum> {
+    let constraint = stored_oid(shown);
     cx.with_visible_catalog(|cx| {
         let view = cx.catalog_snapshot()?;
         if let Some(Relation::Index(index)) = view.relation(constraint)
@@ -188,8 +188,10 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
             && index.constraint
         {
             return Ok(Datum::text(match &index.exclusion {
-                Some(of) => exclusion_definition(cx, &view, index, (table, of), pretty)?,
-                None => key_definition(index, table),
+                Some(of) if index.temporal_key().is_none() => {
+                    exclusion_definition(cx, &view, index, (table, of), pretty)?
+                }
+                _ => key_definition(index, table),
             }));
         }
         let owner = view.constraint_owner(constraint).unwrap_or_default();
@@ -214,8 +216,21 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
         if let Some(trigger) = view.trigger(constraint).filter(|trigger| trigger.constraint.is_some()) {
             return Ok(Datum::text(format!("TRIGGER{}", shown_timing(trigger.deferral_mode()))));
         }
-        Ok(Datum::Null)
+        let Some(own) = view.not_null_by_oid(shown) else { return Ok(Datum::Null) };
+        let column = view.table(own.owner).map(|table| format!(" {}", names(table, &[own.column])));
+        let (no_inherit, valid) =
+            (if own.no_inherit { " NO INHERIT" } else { "" }, if own.is_valid { "" } else { " NOT VALID" });
+        Ok(Datum::text(format!("NOT NULL{}{no_inherit}{valid}", column.unwrap_or_default())))
     })
+}
+
+/// Returns the last words of a CHECK constraint or foreign key.
+fn shown_validity(view: &CatalogSnapshot, constraint: u32, is_valid: bool) -> &'static str {
+    match () {
+        () if is_valid => "",
+        () if view.is_enforced(constraint) => " NOT VALID",
+        () => " NOT ENFORCED",
+    }
 }
 
 /// Formats an exclusion constraint, such as `EXCLUDE USING gist (a WITH =, b WITH &&)`.
@@ -252,12 +267,16 @@ fn exclusion_definition(
 }
 
 fn key_definition(index: &IndexInfo, table: &TableInfo) -> String {
-    let kind = match (index.primary, index.nulls_equal) {
+    let is_primary = table.primary_constraint().is_some_and(|key| key.oid == index.oid);
+    let kind = match (is_primary, index.nulls_equal) {
         (true, _) => "PRIMARY KEY",
         (false, false) => "UNIQUE",
         (false, true) => "UNIQUE NULLS NOT DISTINCT",
     };
-    let columns = names(table, &index.plain_columns().unwrap_or_default());
+    let columns = match index.temporal_key_columns() {
+        Some(columns) => names(table, &columns) + " WITHOUT OVERLAPS",
+        None => names(table, &index.plain_columns().unwrap_or_default()),
+    };
     format!("{kind} ({columns}){}{}", included(index, table), shown_timing(index.timing))
 }
 
@@ -276,7 +295,7 @@ fn check_definition(
         pretty,
     )?;
     let alone = if check.alone { " NO INHERIT" } else { "" };
-    Ok(format!("CHECK ({condition}){alone}{}", if check.valid { "" } else { " NOT VALID" }))
+    Ok(format!("CHECK ({condition}){alone}{}", shown_validity(view, check.oid, check.valid)))
 }
 
 fn foreign_definition(
@@ -295,11 +314,17 @@ fn foreign_definition(
         };
         format!(" ON {on} {words}")
     };
+    let has_period =
+        matches!(view.relation(key.index), Some(Relation::Index(index)) if index.temporal_key().is_some());
+    let key_names = |table: &TableInfo, columns: &[usize]| match columns.split_last().filter(|_| has_period) {
+        Some((period, others)) => format!("{}, PERIOD {}", names(table, others), names(table, &[*period])),
+        None => names(table, columns),
+    };
     let parent = view.table(key.parent);
-    let parent = parent.map(|p| format!("{}({})", shown_table(cx, p), names(p, &key.parent_columns)));
+    let parent = parent.map(|p| format!("{}({})", shown_table(cx, p), key_names(p, &key.parent_columns)));
     format!(
         "FOREIGN KEY ({}) REFERENCES {}{}{}{}{}{}{}",
-        names(table, &key.columns),
+        key_names(table, &key.columns),
         parent.unwrap_or_default(),
         if key.full { " MATCH FULL" } else { "" },
         action("UPDATE", key.on_update),
@@ -309,7 +334,7 @@ fn foreign_definition(
             set => format!(" ({})", names(table, set)),
         },
         shown_timing(key.timing),
-        if key.valid { "" } else { " NOT VALID" },
+        shown_validity(view, key.oid, key.valid),
     )
 }
 
@@ -365,8 +390,7 @@ fn domain_scope(view: &CatalogSnapshot, text: &str) -> Option<DeparseScope<'stat
 fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let table = view.table(table);
-    Ok(table
-        .map_or(Datum::Null, |table| Datum::Bool(view.row_security_applies(table, cx.ctx.role()).is_some())))
+    Ok(Datum::Bool(table.is_some_and(|table| view.row_security_applies(table, cx.ctx.role()).is_some())))
 }
 
 /// Implements `pg_get_viewdef`. A query that can no longer be bound is returned as it is stored.

@@ -29,6 +29,7 @@ mod objects;
 mod partition_condition;
 mod privileges;
 pub mod procedures;
+mod random;
 mod relations;
 mod replication;
 mod routines;
@@ -98,6 +99,7 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
         .chain(transactions::ALL)
         .chain(trigrams::ALL)
         .chain(input::ALL)
+        .chain(random::ALL)
         .chain(uuids::ALL)
         .chain(routines::ALL);
     let session =

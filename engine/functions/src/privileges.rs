@@ -259,18 +259,20 @@ fn has_on_any(cx: &EvalCx<'_>, of: Option<&Datum>, table: &Datum, privileges: &D
     Ok(Datum::Bool(has(&view, role, on, wanted) || columns.any(|on| has(&view, role, on, wanted))))
 }
 
-/// Implements `has_parameter_privilege`, which is true only for superusers.
-fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, privileges: &Datum) -> SqlResult<Datum> {
+/// Implements `has_parameter_privilege`.
+fn has_on_setting(
+    cx: &EvalCx<'_>,
+    of: Option<&Datum>,
+    setting: &Datum,
+    privileges: &Datum,
+) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
-    let role = role(cx, &view, of)?;
-    for word in text(privileges).split(',').map(str::trim) {
-        let upper = word.to_ascii_uppercase();
-        if !matches!(upper.trim_end_matches(" WITH GRANT OPTION"), "SET" | "ALTER SYSTEM") {
-            let message = format!("unrecognized privilege type: \"{word}\"");
-            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
-        }
-    }
-    Ok(Datum::Bool(view.is_superuser(role)))
+    let (role, setting) = (role(cx, &view, of)?, text(setting));
+    let (plain, options) = parse_privilege_list(text(privileges), PrivilegeSet::PARAMETER_PRIVILEGES)?;
+    let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
+    let grantable = view.parameter_acl(setting).grant_options_of(role, BOOTSTRAP_SUPERUSER_OID, &inherits);
+    let is_held = plain.iter().any(|one| view.has_parameter_privilege(role, setting, one));
+    Ok(Datum::Bool(is_held || !(grantable & options).is_empty()))
 }
 
 /// Implements `pg_has_role`. SET means that the role may SET ROLE to the other, and USAGE that it inherits the other's privileges.
@@ -345,6 +347,8 @@ pub fn format_acl(cx: &EvalCx<'_>, view: &CatalogSnapshot, acl: &Acl) -> Datum {
         true => cx.ctx.role_display_name(view, role).into_owned(),
         false => role.to_string(),
     };
+    let shows_maintain = cx.ctx.reported_version() >= sextant_values::PostgresVersion::V17;
+    let acl = if shows_maintain { &acl.clone().with_owner_maintain(true) } else { acl };
     let items = acl.0.iter().map(|given| Datum::text(given.to_text(name))).collect();
     Datum::array(Array::from_items(SqlType::ACLITEM, items))
 }
@@ -356,8 +360,9 @@ fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum>
         // Unlike in `pg_default_acl`, the capital letter stands for a server.
         (_, "F" | "S") => Ok(format_acl(cx, &view, &Acl::default_for(AclObjectKind::Foreign, oid(owner)))),
         (Some(kind), _) => Ok(format_acl(cx, &view, &Acl::default_for(kind, oid(owner)))),
-        // Tablespaces and parameters have no ACLs in Sextant.
-        (None, "t" | "p") => Ok(format_acl(cx, &view, &Acl::default())),
+        (None, "p") => Ok(format_acl(cx, &view, &Acl::default_for_parameter(oid(owner)))),
+        // Tablespaces have no ACLs in Sextant.
+        (None, "t") => Ok(format_acl(cx, &view, &Acl::default())),
         (None, _) => Err(SqlError::internal(format!("unrecognized object type abbreviation: {kind}"))),
     }
 }
@@ -437,12 +442,12 @@ pub(super) static HAS_COLUMN_PRIVILEGE: &[[SessionFunction; 6]] = &[about_column
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "has_parameter_privilege", [NAME, TEXT, TEXT] -> BOOL, |cx, a| {
-        has_on_setting(cx, Some(&a[0]), &a[2])
+        has_on_setting(cx, Some(&a[0]), &a[1], &a[2])
     }),
     function!(stable "has_parameter_privilege", [OID, TEXT, TEXT] -> BOOL, |cx, a| {
-        has_on_setting(cx, Some(&a[0]), &a[2])
+        has_on_setting(cx, Some(&a[0]), &a[1], &a[2])
     }),
-    function!(stable "has_parameter_privilege", [TEXT, TEXT] -> BOOL, |cx, a| has_on_setting(cx, None, &a[1])),
+    function!(stable "has_parameter_privilege", [TEXT, TEXT] -> BOOL, |cx, a| has_on_setting(cx, None, &a[0], &a[1])),
     function!(stable "pg_has_role", [NAME, NAME, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
     function!(stable "pg_has_role", [NAME, OID, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
     function!(stable "pg_has_role", [OID, NAME, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),

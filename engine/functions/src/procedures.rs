@@ -4,7 +4,8 @@
 //! a release. The functions of extensions have the OIDs of their definitions or of `extension_functions.txt`, under which
 //! their privileges are stored.
 //!
-//! Each paragraph of `builtin_functions.txt` is one [generation](sextant_values::functions::generations).
+//! Each paragraph of `builtin_functions.txt` is one [generation](sextant_values::functions::generations). It may begin with a line
+//! such as `version 17`: on a volume of an earlier version, its functions yield to those that users have created.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,7 +14,7 @@ use sextant_expr::aggregates;
 use sextant_expr::aggregates::WindowFunction;
 use sextant_resources::Lazy;
 use sextant_values::functions::{Function, Volatility};
-use sextant_values::{SqlType, extensions, oids};
+use sextant_values::{PostgresVersion, SqlType, extensions, oids};
 
 use crate::casts::{self, BuiltinCast};
 use crate::type_functions;
@@ -85,8 +86,27 @@ pub(crate) fn generation(name: &str, args: &[SqlType]) -> usize {
 
 /// Whether a function is later than the first generation. `parameters` may repeat a variadic parameter.
 pub fn is_later_addition(name: &str, parameters: &[SqlType]) -> bool {
+    overload(name, parameters).is_some_and(|known| generation(name, &known.args) > 0)
+}
+
+/// Returns the version of PostgreSQL from which on a function hides a user's function with the same name and parameters.
+pub fn first_version(name: &str, parameters: &[SqlType]) -> PostgresVersion {
+    static BY_GENERATION: Lazy<Vec<PostgresVersion>> = Lazy::new(|| {
+        let version = |text: &str| text.lines().next()?.strip_prefix("version ")?.parse().ok();
+        include_str!("builtin_functions.txt")
+            .split("\n\n")
+            .map(|text| version(text).unwrap_or_default())
+            .collect()
+    });
+    let listed =
+        overload(name, parameters).and_then(|known| BY_GENERATION.get(generation(name, &known.args)));
+    listed.copied().unwrap_or_default()
+}
+
+/// Finds the function that a call has resolved to. `parameters` may repeat a variadic parameter.
+fn overload(name: &str, parameters: &[SqlType]) -> Option<&'static BuiltinProc> {
     let fitting = named(name).iter().filter(|known| parameters.starts_with(&known.args));
-    fitting.max_by_key(|known| known.args.len()).is_some_and(|known| generation(name, &known.args) > 0)
+    fitting.max_by_key(|known| known.args.len()).map(|known| &**known)
 }
 
 /// Describes a strict, immutable scalar function.

@@ -360,12 +360,25 @@ pub(super) static ALL: &[SessionFunction] = &[
             is_blocked_by(cx, a[0].as_i64().unwrap_or_default(), &a[1])
         })
     },
-    function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
-        super::privileges::require_execute(cx, "pg_stat_statements_reset")?;
-        cx.db()?.statements.reset();
-        nothing()
-    }),
+    function!(volatile "pg_stat_statements_reset", [] -> VOID, reset_statements),
+    function!(volatile "pg_stat_statements_reset", [OID, OID, INT8] -> VOID, reset_statements),
+    function!(volatile "pg_stat_statements_reset", [OID, OID, INT8, BOOL] -> VOID, reset_statements),
 ];
+
+/// Implements `pg_stat_statements_reset` for a role, a database and a query ID, of which 0 selects all.
+fn reset_statements(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    super::privileges::require_execute(cx, "pg_stat_statements_reset")?;
+    let [role, oid, id] = [0, 1, 2].map(|n| a.get(n).and_then(Datum::as_i64).unwrap_or_default());
+    if role != 0 || a.get(3).is_some_and(Datum::is_true) {
+        return Err(SqlError::unsupported("pg_stat_statements_reset for a role or with minmax_only"));
+    }
+    cx.db()?.for_each_open_database(&mut |database| match id {
+        _ if oid != 0 && oid != i64::from(database.catalog.view(None).current_database_oid()) => {}
+        0 => database.statements.reset(),
+        id => database.statements.reset_statement(id),
+    });
+    nothing()
+}
 
 pub(super) static WAITING: &[WaitingFunction] = &[
     function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| signal(cx, a, false)),

@@ -44,6 +44,10 @@ fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
     if !name.contains('.') {
         cx.ctx.check_show_privilege(&*view(cx)?, name)?;
     }
+    // The built-in views ask for the version, also in a context that has no settings.
+    if name == "server_version_num" && cx.ctx.settings().is_none() {
+        return Ok(Datum::text(format!("{}0000", cx.ctx.reported_version())));
+    }
     let settings = cx
         .ctx
         .settings()
@@ -183,6 +187,9 @@ fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> 
     if ty.is_null() {
         return Ok(Datum::Null);
     }
+    if oid(ty) == 0 {
+        return Ok(Datum::text("-"));
+    }
     let Some(known) = SqlType::from_oid(oid(ty)) else {
         let name = cx.format_context().catalog.object_name(SqlType::REGTYPE, oid(ty));
         return Ok(Datum::text(name.unwrap_or_else(|| "???".to_owned())));
@@ -208,7 +215,15 @@ fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
 
 /// Looks up an object's OID by name. Returns NULL if the object does not exist.
 fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
-    Ok(cx.name_resolver.lookup_object(ty, text(name))?.map_or(Datum::Null, Datum::Oid))
+    match cx.name_resolver.lookup_object(ty, text(name)) {
+        Err(error)
+            if error.sqlstate == sextant_values::sqlstate::INVALID_NAME
+                && view(cx)?.follows(sextant_values::PostgresVersion::V17) =>
+        {
+            Ok(Datum::Null)
+        }
+        found => Ok(found?.map_or(Datum::Null, Datum::Oid)),
+    }
 }
 
 /// Returns the schemas in the search path that exist and that the current role may use.
@@ -254,12 +269,16 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     definition_function!("pg_get_partkeydef", [OID], |cx, a| partition_key(cx, oid(&a[0]))),
     function!(stable "version", [] -> TEXT, |cx, _| {
-        Ok(Datum::text(VERSION.replacen("15", if cx.ctx.reports_version_17() { "17" } else { "15" }, 1)))
+        Ok(Datum::text(VERSION.replacen("15", &cx.ctx.reported_version().to_string(), 1)))
     }),
     function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),
     function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
     function!(stable "current_catalog", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
     function!(stable "current_user", [] -> NAME, |cx, _| role_name(cx, latest(cx.ctx)?.session().role)),
+    function!(stable "system_user", [] -> TEXT, |cx, _| Ok(cx.ctx.system_user().map_or(Datum::Null, Datum::text))),
+    function!(stable "sextant_postgres_version", [] -> INT4, |cx, _| {
+        Ok(Datum::Int4(cx.catalog_snapshot()?.postgres_version().number().into()))
+    }),
     function!(stable "session_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().session_role)),
     function!(stable "user", [] -> NAME, |cx, _| role_name(cx, latest(cx.ctx)?.session().role)),
     function!(stable "pg_backend_pid", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.session().backend_pid))),

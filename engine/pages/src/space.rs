@@ -82,6 +82,10 @@ pub const FORMAT_WITH_FOREIGN_DATA: u32 = 14;
 /// The format version of a volume that has had a foreign partition, whose empty local tree earlier builds would read and write.
 pub const FORMAT_WITH_FOREIGN_PARTITIONS: u32 = 15;
 
+/// The format version of a volume that follows PostgreSQL 17 or 18, or has had one of their constraints. Earlier builds would apply the
+/// rules of version 15 to it.
+pub const FORMAT_WITH_LATER_VERSIONS: u32 = 16;
+
 /// Returns the format version that a writer gives every volume at a feature level. Earlier versions are adopted
 /// only when their features are used.
 #[must_use]
@@ -348,8 +352,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_FOREIGN_PARTITIONS => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_FOREIGN_PARTITIONS }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_LATER_VERSIONS => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_LATER_VERSIONS }),
     }
 }
 
@@ -560,9 +564,9 @@ mod tests {
         assert!(pool.has_aging_format() && !pool.has_online_ddl_format());
         raise_format(&pool, FORMAT_WITH_ONLINE_DDL).await.unwrap();
         assert!(pool.has_online_ddl_format());
-        raise_format(&pool, FORMAT_WITH_FOREIGN_PARTITIONS + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_LATER_VERSIONS + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 16, known: 15 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 17, known: 16 }), "{refused}");
     }
 
     #[tokio::test]

@@ -16,6 +16,7 @@ use super::explain::{Field, Value};
 pub struct Instrumentation {
     timing: bool,
     buffers: bool,
+    has_fractional_rows: bool,
     spill: Arc<Spill>,
     seen: Arc<Mutex<HashMap<usize, Arc<NodeStatistics>>>>,
 }
@@ -24,6 +25,7 @@ pub struct Instrumentation {
 pub struct NodeStatistics {
     timing: bool,
     buffers: bool,
+    has_fractional_rows: bool,
     /// The accounting of the node's memory use and temporary files.
     spill: Arc<Spill>,
     counts: Mutex<Counts>,
@@ -94,7 +96,13 @@ impl Work {
 
 impl Instrumentation {
     pub fn new(timing: bool, spill: &Arc<Spill>) -> Instrumentation {
-        Instrumentation { timing, buffers: false, spill: spill.clone(), seen: Arc::default() }
+        Instrumentation {
+            timing,
+            buffers: false,
+            has_fractional_rows: false,
+            spill: spill.clone(),
+            seen: Arc::default(),
+        }
     }
 
     /// Sets whether page accesses are reported.
@@ -103,12 +111,19 @@ impl Instrumentation {
         Instrumentation { buffers, ..self }
     }
 
+    /// Sets whether the rows of an average run are shown with two decimals, as in PostgreSQL 18.
+    #[must_use]
+    pub fn with_fractional_rows(self, has_fractional_rows: bool) -> Instrumentation {
+        Instrumentation { has_fractional_rows, ..self }
+    }
+
     /// Returns the statistics of the plan node whose ID is `place`, creating them on first use.
     pub fn node_statistics(&self, place: usize) -> Arc<NodeStatistics> {
         let new = || {
             Arc::new(NodeStatistics {
                 timing: self.timing,
                 buffers: self.buffers,
+                has_fractional_rows: self.has_fractional_rows,
                 spill: self.spill.child_with_own_counters(),
                 counts: Mutex::default(),
             })
@@ -187,11 +202,15 @@ impl NodeStatistics {
     }
 
     /// Returns the startup time, the total time and the rows of an average run, and the number of runs.
-    fn averages(&self) -> (String, String, u64, u64) {
+    fn averages(&self) -> (String, String, String, u64) {
         let Counts { loops, rows, startup, work, .. } = *self.counts.lock();
         let runs = loops.max(1);
         let time = |total: Duration| format_millis(total.div_f64(runs as f64));
-        (time(startup), time(work.time), (rows + runs / 2) / runs, loops)
+        let rows = match self.has_fractional_rows {
+            true => format!("{:.2}", rows as f64 / runs as f64),
+            false => ((rows + runs / 2) / runs).to_string(),
+        };
+        (time(startup), time(work.time), rows, loops)
     }
 
     /// Formats the `(actual ...)` suffix that follows the node's name.
@@ -259,7 +278,7 @@ impl NodeStatistics {
         let fields = [
             (self.timing, "Actual Startup Time", first),
             (self.timing, "Actual Total Time", all),
-            (true, "Actual Rows", rows.to_string()),
+            (true, "Actual Rows", rows),
             (true, "Actual Loops", loops.to_string()),
             (vectorized.is_some(), "Vectorized", "true".to_owned()),
             (has_workers, "Workers Launched", vectorized.unwrap_or(0).to_string()),

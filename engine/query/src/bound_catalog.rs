@@ -18,7 +18,7 @@ use sextant_parser::{Node, walk_expression};
 use sextant_redo::Lsn;
 use sextant_system_views::{dependency_views, privilege_views, typed_views, usage_views, views};
 use sextant_tables::txn::TransactionSystem;
-use sextant_values::{SqlError, SqlResult, SqlType};
+use sextant_values::{PostgresVersion, SqlError, SqlResult, SqlType};
 
 use crate::bind::{Binder, Scope, expression_uses, extension_function_oid, rule_uses, view_columns};
 use crate::definition_binder::DEFINITION_BINDER;
@@ -202,15 +202,27 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn relation_name(&self, oid: u32) -> Option<&'static str> {
-        sextant_system_views::all().find(|relation| relation.oid == oid).map(|relation| relation.name)
+        sextant_system_views::by_oid(PostgresVersion::LATEST, oid).map(|relation| relation.name)
     }
 
     fn relation_columns(&self, oid: u32) -> Option<&'static [(&'static str, SqlType)]> {
-        sextant_system_views::all().find(|relation| relation.oid == oid).map(|relation| &relation.columns[..])
+        self.relation_columns_in(PostgresVersion::V15, oid)
+    }
+
+    fn relation_columns_in(
+        &self,
+        version: PostgresVersion,
+        oid: u32,
+    ) -> Option<&'static [(&'static str, SqlType)]> {
+        sextant_system_views::by_oid(version, oid).map(|relation| &relation.columns[..])
     }
 
     fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32> {
-        sextant_system_views::find(schema, name).map(|relation| relation.oid)
+        self.relation_oid_in(PostgresVersion::V15, schema, name)
+    }
+
+    fn relation_oid_in(&self, version: PostgresVersion, schema: Option<&str>, name: &str) -> Option<u32> {
+        sextant_system_views::find_in(version, schema, name).map(|relation| relation.oid)
     }
 
     fn function_name(&self, oid: u32) -> Option<String> {

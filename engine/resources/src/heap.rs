@@ -25,6 +25,12 @@ pub fn heap_bytes() -> usize {
     HEAP.load(Relaxed).max(0).unsigned_abs()
 }
 
+/// Returns the bytes that the current thread has allocated, less those that it has freed.
+#[must_use]
+pub fn thread_heap_bytes() -> isize {
+    PUBLISHED.get().wrapping_add(PENDING.get())
+}
+
 /// Publishes the current thread's count. A thread calls this before it ends.
 pub fn flush_thread() {
     let pending = PENDING.replace(0);

@@ -35,7 +35,7 @@ pub use block_cache::{CachingAllocator, cache_freed_blocks, release_cached_block
 pub use call::{abandoned_calls, call, expect_long_call, is_large};
 pub use checkpoint::{checkpoint, checkpoint_after, count_call, interruptible, reserve};
 pub use delegation::Delegation;
-pub use heap::{CountingAllocator, flush_thread, heap_bytes};
+pub use heap::{CountingAllocator, flush_thread, heap_bytes, thread_heap_bytes};
 pub use lazy::Lazy;
 pub use retention::set_purge_hook;
 pub use stack::{STACK_BYTES, check_stack, check_stack_for_call};

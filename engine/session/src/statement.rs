@@ -378,6 +378,10 @@ pub struct VacuumOptions {
     pub passes: sextant_tables::table::VacuumPasses,
     /// For each of [`VacuumSpec::tables`], the columns to analyze. An empty list means all columns.
     pub columns: Vec<Vec<String>>,
+    /// For each of [`VacuumSpec::tables`], whether ONLY excludes its partitions and children.
+    pub only: Vec<bool>,
+    /// Whether VACUUM processes any table, which PROCESS_MAIN and ONLY_DATABASE_STATS decide.
+    pub processes_tables: bool,
 }
 
 /// The kind of object that REINDEX applies to.

@@ -73,6 +73,10 @@ pub struct CopyIn {
     user_types: UserTypes,
     /// Default expressions for the columns that are not copied.
     defaults: Vec<(usize, Expr)>,
+    /// With the option DEFAULT, the default of each copied column that has one.
+    marked_defaults: Vec<Option<Expr>>,
+    /// The copied columns for which the current row has the marker of DEFAULT.
+    marked: Vec<usize>,
     /// The WHERE condition.
     filter: Option<Expr>,
     /// The string that represents NULL.
@@ -144,6 +148,14 @@ impl CopyIn {
             let rules = binder.bind_row_constraints(&table)?;
             let leaves = TargetLeafTables::new(binder.bind_target_tables(&table, parts)?);
             let defaults = binder.bind_copy_defaults(&table, &targets)?;
+            let mut marked_defaults = Vec::new();
+            for column in
+                targets.iter().filter(|_| spec.default_marker().is_some()).map(|n| &table.columns[*n])
+            {
+                let has_default = column.default.is_some()
+                    || column.domain().is_some_and(|domain| domain.default.is_some());
+                marked_defaults.push(has_default.then(|| binder.bind_column_default(column)).transpose()?);
+            }
             let foreign_key_graph = binder.foreign_key_graph(&table, None)?;
             let filter =
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
@@ -194,13 +206,19 @@ impl CopyIn {
                     &foreign_key_graph,
                     filter.is_none()
                         && defaults.is_empty()
+                        && marked_defaults.is_empty()
                         && foreign.is_none()
                         && ctx.allows_fast_path(FastPath::BulkInsert),
                 ),
                 foreign,
                 filter,
                 null_string: spec.null.clone(),
-                force_null: forced(&table, &columns, (&spec.force_null, spec.force_null_all), "FORCE_NULL")?,
+                force_null: forced(
+                    &table,
+                    &columns,
+                    (spec.force_null_columns(), spec.force_null_all),
+                    "FORCE_NULL",
+                )?,
                 force_not_null: forced(
                     &table,
                     &columns,
@@ -221,6 +239,8 @@ impl CopyIn {
                 targets,
                 columns,
                 defaults,
+                marked_defaults,
+                marked: Vec::new(),
                 rules,
                 leaves,
                 foreign_key_graph,
@@ -242,6 +262,12 @@ impl CopyIn {
     #[must_use]
     pub fn table_name(&self) -> &str {
         &self.table_name.name
+    }
+
+    /// Returns the version of PostgreSQL whose rules apply to the input.
+    #[must_use]
+    pub fn postgres_version(&self) -> sextant_values::PostgresVersion {
+        self.db.catalog.view(None).postgres_version()
     }
 
     /// Returns the OID of the target table.
@@ -286,6 +312,17 @@ impl CopyIn {
     pub fn begin_row(&mut self, number: u64) {
         self.number = number;
         self.error_location = CopyErrorLocation::Row;
+    }
+
+    /// Makes these of [`CopyIn::columns`], in ascending order, take their defaults in the current row.
+    pub fn use_defaults(&mut self, columns: &[usize]) -> SqlResult<()> {
+        self.marked.clear();
+        self.marked.extend_from_slice(columns);
+        let Some(n) = columns.iter().find(|n| matches!(self.marked_defaults.get(**n), Some(None))) else {
+            return Ok(());
+        };
+        let detail = format!("Column \"{}\" has no default value.", self.columns[*n].name);
+        Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, "unexpected default marker in COPY data").detail(detail))
     }
 
     /// Parses a text-format row for [`CopyIn::push_row`]. Expects one field for each of [`CopyIn::columns`], with `None` for NULL.
@@ -359,7 +396,9 @@ impl CopyIn {
                 return Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message));
             };
             match field {
-                None if self.force_not_null[n] => field = Some(&self.null_string),
+                None if self.force_not_null[n] && self.marked.binary_search(&n).is_err() => {
+                    field = Some(&self.null_string)
+                }
                 Some(text) if self.force_null[n] && text == self.null_string => field = None,
                 _ => {}
             }
@@ -442,6 +481,11 @@ impl CopyIn {
     ) -> SqlResult<Option<(usize, Vec<Datum>)>> {
         let snapshot = txn.snapshot();
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
+        for n in &self.marked {
+            if let Some(Some(default)) = self.marked_defaults.get(*n) {
+                row[self.targets[*n]] = cx.value(default, &[]).await?;
+            }
+        }
         for (n, target) in self.targets.iter().enumerate() {
             if self.rules.domain_columns.iter().any(|(column, _)| column == target) {
                 self.error_location = CopyErrorLocation::Column(n);
@@ -675,6 +719,7 @@ fn condition(binder: &mut Binder<'_>, table: &TableInfo, filter: &CopyFilter) ->
         let message = "cannot use subquery in COPY FROM WHERE condition";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
     }
+    binder.refuse_virtual_columns(table, &condition, "conditions of COPY FROM")?;
     if ty != SqlType::BOOL {
         let message = format!("argument of WHERE must be type boolean, not type {}", ty.name());
         return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));

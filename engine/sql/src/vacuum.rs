@@ -14,7 +14,7 @@ use sextant_executor::analyze::{
 use sextant_query::bind::lookup_relation;
 use sextant_session::{Notice, OpenDatabase, SessionContext, VacuumOptions, VacuumSpec};
 use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError};
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{PostgresVersion, SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
 use crate::ddl::vacuum_full;
@@ -112,7 +112,21 @@ impl<'a> Maintenance<'a> {
             let view = self.db.catalog.view(Some(txn));
             let columns = self.options.columns.get(at).map_or(&[][..], Vec::as_slice);
             column_positions(&named, columns)?;
-            for table in with_partitions(&view, &named) {
+            let tables = match self.options.only.get(at) {
+                Some(true) => vec![named.clone()],
+                _ if view.follows(PostgresVersion::V18) => with_descendants(&view, &named),
+                _ => with_partitions(&view, &named),
+            };
+            if spec.vacuum && named.partitioning.is_some() && self.options.only.get(at) == Some(&true) {
+                self.warn(
+                    sqlstate::WARNING,
+                    format!("VACUUM ONLY of partitioned table \"{name}\" has no effect"),
+                );
+            }
+            for table in tables
+                .into_iter()
+                .filter(|table| !table.is_foreign || table.oid == named.oid || named.partitioning.is_some())
+            {
                 if self.may_process(&view, &table) {
                     let name = (table.oid == named.oid).then_some(name.as_str());
                     targets.push(Target { oid: table.oid, name, columns });
@@ -131,6 +145,14 @@ impl<'a> Maintenance<'a> {
         schema: Option<&str>,
         name: &str,
     ) -> SqlResult<Option<Arc<TableInfo>>> {
+        // The catalogs are computed, so they need no maintenance. `vacuumdb` names every one that `pg_class` lists.
+        let stored =
+            lookup_relation(&self.db.catalog.view(Some(txn)), self.ctx, LocalName::new(schema, name))?;
+        if stored.is_none()
+            && sextant_system_views::find_in(self.ctx.reported_version(), schema, name).is_some()
+        {
+            return Ok(None);
+        }
         let (mark, mut locked) = (txn.lock_mark(), None);
         loop {
             let found =
@@ -203,7 +225,7 @@ impl<'a> Maintenance<'a> {
 
     async fn process(&mut self, txn: &mut Transaction, target: Target<'_>) -> SqlResult<()> {
         let Some(table) = self.current(txn, target) else { return Ok(()) };
-        let is_rewritten = self.options.full && can_rewrite(&table);
+        let is_rewritten = self.options.full && self.options.processes_tables && can_rewrite(&table);
         if is_rewritten
             && !(self.rewrite(&table, target).await?
                 && self.current(txn, target).is_some()
@@ -215,7 +237,8 @@ impl<'a> Maintenance<'a> {
             return Ok(());
         }
         let Some(table) = self.current(txn, target) else { return Ok(()) };
-        if self.spec.vacuum && !is_rewritten && table.partitioning.is_none() {
+        if self.spec.vacuum && self.options.processes_tables && !is_rewritten && table.partitioning.is_none()
+        {
             self.remove_garbage(txn, &table).await?;
         }
         if self.spec.analyze && table.partitioning.is_some() {
@@ -317,6 +340,10 @@ fn with_partitions(view: &CatalogSnapshot, table: &Arc<TableInfo>) -> Vec<Arc<Ta
     if table.partitioning.is_none() {
         return vec![table.clone()];
     }
+    with_descendants(view, table)
+}
+
+fn with_descendants(view: &CatalogSnapshot, table: &TableInfo) -> Vec<Arc<TableInfo>> {
     view.table_and_descendants(table.oid).into_iter().filter_map(|oid| view.table(oid)).cloned().collect()
 }
 

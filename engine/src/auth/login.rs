@@ -49,6 +49,8 @@ pub(crate) struct Authenticated {
     pub(crate) client_key: Option<Key>,
     /// Whether a grant has replaced the password.
     pub(crate) is_resumed: bool,
+    /// The value of SYSTEM_USER, unless the client was trusted.
+    pub(crate) system_user: Option<String>,
 }
 
 /// The reason for a failed login, for the log and metrics.
@@ -198,6 +200,7 @@ impl Authenticator {
         let rules = self.rules.read().clone();
         // Without configured authentication, any client may connect under any user name.
         let is_open = rules.is_none() && !needs_passwords(database);
+        let mut used = if is_open { Method::Trust } else { Method::Scram };
         let Proof { password, certificate } = match rules {
             None if is_open => Proof { password: None, certificate: ClientCertificate::Any },
             None => Proof { password: Some(Exchange::Md5OrScram), certificate: ClientCertificate::Any },
@@ -218,6 +221,7 @@ impl Authenticator {
                 let refusal =
                     |by_a_rule| Stop::Refused(LoginFailure::Rules, rejected(&caller, is_local, by_a_rule));
                 let rule = rule.ok_or_else(|| refusal(false))?;
+                used = rule.method;
                 match rule.method {
                     Method::Peer => check_peer(uid, claim.user).await?,
                     method => Proof::required_by(method, rule.certificate).ok_or_else(|| refusal(true))?,
@@ -266,7 +270,20 @@ impl Authenticator {
             return Err(Stop::Wire(Failure::Fatal(SqlError::new(codes::ADMIN_SHUTDOWN, message).hint(hint))));
         }
         let login = LoginInfo { settings: granted_settings.unwrap_or(login.settings), ..login };
-        Ok(Authenticated { login, client_key, is_resumed })
+        let prefix = match used {
+            Method::Trust | Method::Reject => None,
+            Method::Scram => Some("scram-sha-256:"),
+            Method::Md5 => Some("md5:"),
+            Method::Password => Some("password:"),
+            Method::Certificate => Some("cert:CN="),
+            Method::Peer => Some("peer:"),
+        };
+        Ok(Authenticated {
+            login,
+            client_key,
+            is_resumed,
+            system_user: prefix.map(|prefix| format!("{prefix}{}", claim.user)),
+        })
     }
 
     /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.

@@ -197,7 +197,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         None => None,
     };
     let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters, grantor).await else { return };
-    let Authenticated { login, client_key, is_resumed } = admitted;
+    let Authenticated { login, client_key, is_resumed, system_user } = admitted;
     let peer = from.client;
     let client = Client {
         user: parameters.user.clone(),
@@ -229,6 +229,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         }
     };
     metrics::STARTUPS.with_label_values(&["session"]).inc();
+    system_user.into_iter().for_each(|user| session.set_system_user(user));
     session.set_audit_trail(Arc::new(SessionAudit {
         trail: Arc::clone(server.authenticator.trail()),
         user: login.name.clone(),
@@ -281,7 +282,22 @@ pub(super) async fn run_to_end(
         ticket,
     )));
     let conversation = ticket.activity.waits.scope(conversation);
-    let result = accounted(account, statement::with_statement_ids(conversation)).await;
+    let outcome = {
+        let mut conversation =
+            std::pin::pin!(accounted(account, statement::with_statement_ids(conversation)));
+        std::future::poll_fn(|cx| {
+            match crate::session::panics::catch_panic(|| conversation.as_mut().poll(cx)) {
+                Ok(poll) => poll.map(Ok),
+                Err(error) => std::task::Poll::Ready(Err(error)),
+            }
+        })
+        .await
+    };
+    // A panic outside the execution of a statement may have left half a message.
+    let result = outcome.unwrap_or_else(|error| {
+        wire.out.clear();
+        Err(Failure::Fatal(error))
+    });
     session.close();
     let result = result.map_err(|failure| session.report_session_end(failure, &mut wire.out));
     session.log_end(result.as_ref().err());

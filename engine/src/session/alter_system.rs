@@ -76,7 +76,10 @@ impl Session {
             return Err(not_in_block("ALTER SYSTEM").into());
         }
         let view = self.catalog_snapshot();
-        if !view.is_superuser(self.context.role()) {
+        let role = self.context.role();
+        let is_granted =
+            |name| view.has_parameter_privilege(role, name, sextant_sql::catalog::PrivilegeSet::ALTER_SYSTEM);
+        if !view.is_superuser(role) && !name.is_some_and(is_granted) {
             let message = match name {
                 Some(name) => format!("permission denied to set parameter \"{name}\""),
                 None => "permission denied to perform ALTER SYSTEM RESET ALL".to_owned(),

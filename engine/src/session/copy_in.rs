@@ -145,9 +145,9 @@ impl TextRows {
         let format = Format::of(spec);
         let header = spec.header.then_some(spec.header_match);
         TextRows {
-            lines: format.lines(spec),
+            lines: format.lines(spec).following(sink.postgres_version()),
             format,
-            fields: Fields::default(),
+            fields: Fields::for_statement(spec),
             sink,
             header,
             skips_errors: spec.skips_errors,
@@ -168,6 +168,9 @@ impl TextRows {
                 None => {
                     self.sink.begin_row(self.lines.number());
                     self.format.split(self.lines.line(), &mut self.fields)?;
+                    if let Some(columns) = self.fields.defaults() {
+                        self.sink.use_defaults(columns)?;
+                    }
                     let pushed = match self.sink.try_push_text_row(self.fields.iter()) {
                         Ok(true) if self.sink.is_full() => self.sink.flush(txn).await,
                         Ok(false) => match self.sink.parse_text_row(self.fields.iter()) {

@@ -92,7 +92,8 @@ impl Session {
         });
         let mut portal = Portal::new(&statement, Vec::new(), Formats::Text);
         portal.serial = self.block.serial;
-        let text = outer.statement.parsed.as_ref().map_or_else(|| "".into(), |parsed| parsed.text.clone());
+        let text =
+            outer.statement.parsed.as_ref().map_or_else(|| "".into(), |parsed| parsed.source().clone());
         let cursor = Cursor::new((&self.db, &self.context), (plan, running.execution), options, text);
         portal.progress = Progress::Cursor(Box::new(cursor));
         self.portals.put(name, portal);

@@ -25,6 +25,7 @@ use sextant_volume::LogStore;
 use tokio::task::unconstrained;
 use tokio::time::Instant;
 
+use super::panics::catch_panic;
 use super::resources::SessionHost;
 use super::{Interrupt, TerminationReason, codes};
 use crate::wire::Wire;
@@ -116,6 +117,7 @@ pub(super) struct Guard {
     /// The LSN of the last commit whose outcome was reported as unknown, or 0.
     unresolved_commit: AtomicU64,
     cancel_trap: Arc<CancelTrap>,
+    has_panicked: AtomicBool,
 }
 
 impl Guard {
@@ -134,7 +136,13 @@ impl Guard {
             client_check: None,
             unresolved_commit: AtomicU64::new(0),
             cancel_trap,
+            has_panicked: AtomicBool::new(false),
         }
+    }
+
+    /// Whether a statement has panicked since the last call.
+    pub(super) fn take_panic(&self) -> bool {
+        self.has_panicked.swap(false, Relaxed)
     }
 
     pub(super) fn interrupt(&self) -> &Arc<Interrupt> {
@@ -256,7 +264,11 @@ impl Guard {
         // Most work completes on the first poll, so the interrupt future is created lazily.
         let (mut stopped, mut is_sending) = (None, false);
         let ran = poll_fn(|cx| {
-            let (poll, commit) = poll_with_commit_lsn(work.as_mut(), cx);
+            let (poll, commit) =
+                catch_panic(|| poll_with_commit_lsn(work.as_mut(), cx)).unwrap_or_else(|error| {
+                    self.has_panicked.store(true, Relaxed);
+                    (Poll::Ready(Err(error)), None)
+                });
             if let Poll::Ready(result) = poll {
                 return Poll::Ready(Ok(result));
             }

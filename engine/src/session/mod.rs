@@ -53,6 +53,7 @@ mod lock_waits;
 mod log;
 mod metrics;
 mod outcomes;
+pub(crate) mod panics;
 mod plans;
 mod pooled;
 mod portal;
@@ -189,6 +190,7 @@ impl Session {
         let settings = Arc::<SharedSettings>::default();
         context.set_advisory_locks(lock_waits::new_session_locks(&db, &settings));
         settings.lock().set_server_setting("session_authorization", user);
+        settings.lock().set_volume_version(db.catalog.view(None).postgres_version());
         if db.is_replica() {
             // Clients use this setting to distinguish a replica from the writer.
             settings.lock().set_server_setting("in_hot_standby", "on");
@@ -237,6 +239,10 @@ impl Session {
             self.set_server_setting("port", &address.port().to_string());
         }
         self.context.update_session_info(|session| session.server = server);
+    }
+
+    pub(crate) fn set_system_user(&mut self, user: String) {
+        self.context.set_system_user(user);
     }
 
     /// Sets a server-defined setting, such as `ssl`.
@@ -566,6 +572,10 @@ impl Session {
     fn send_error(&mut self, error: &SqlError, attempt: Attempt<'_>, wire: &mut Wire) -> Result<(), Failure> {
         // A deferred trigger may have raised notices before it failed the commit.
         self.send_pending_notices(wire);
+        if self.guard.take_panic() {
+            // The state that a savepoint would restore cannot be trusted.
+            self.block.savepoints.clear();
+        }
         self.fail();
         self.count_error(error);
         let cause = error.is_unspecified_interrupt().then(|| self.guard.check().err()).flatten();

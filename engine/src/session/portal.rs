@@ -161,6 +161,7 @@ impl Statements {
             let types = statement.with_parameters().into_iter().flat_map(|plan| plan.parameter_oids());
             let (types, created) = (types.collect(), now_micros());
             self.listed.put(name, PreparedInfo { statement: text.into(), created, types, from_sql });
+            statement.plan.iter().for_each(|plan| self.listed.set_result_columns(name, &plan.columns));
         }
     }
 
@@ -191,7 +192,8 @@ impl Statements {
             name => SqlError::new(
                 codes::INVALID_STATEMENT_NAME,
                 format!("prepared statement \"{name}\" does not exist"),
-            ),
+            )
+            .routine("FetchPreparedStatement"),
         })
     }
 

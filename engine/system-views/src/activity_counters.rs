@@ -10,21 +10,24 @@ use sextant_values::{Datum, Numeric, SqlResult};
 use super::statistics::null_padded_row;
 use super::{Definition, SystemRelation, SystemScanContext};
 
-const TABLES: &str = "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, \
-                      idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8, \
+const TABLES: &str = "relid oid, schemaname name, relname name, seq_scan int8, last_seq_scan timestamptz 17.., \
+                      seq_tup_read int8, idx_scan int8, last_idx_scan timestamptz 17.., idx_tup_fetch int8, \
+                      n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8, n_tup_newpage_upd int8 17.., \
                       n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, n_ins_since_vacuum int8, \
                       last_vacuum timestamptz, last_autovacuum timestamptz, last_analyze timestamptz, \
                       last_autoanalyze timestamptz, vacuum_count int8, autovacuum_count int8, analyze_count int8, \
-                      autoanalyze_count int8";
+                      autoanalyze_count int8, total_vacuum_time float8 18.., total_autovacuum_time float8 18.., \
+                      total_analyze_time float8 18.., total_autoanalyze_time float8 18..";
 const PAGES: &str = "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, \
                      idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, \
                      tidx_blks_read int8, tidx_blks_hit int8";
 
 const OF_TRANSACTION: &str = "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, \
-                              idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8";
+                              idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8, \
+                              n_tup_newpage_upd int8 17..";
 const SEQUENCES: &str = "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8";
 const INDEXES: &str = "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, idx_scan int8, \
-                       idx_tup_read int8, idx_tup_fetch int8";
+                       last_idx_scan timestamptz 17.., idx_tup_read int8, idx_tup_fetch int8";
 const INDEX_PAGES: &str = "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, \
                            idx_blks_read int8, idx_blks_hit int8";
 
@@ -55,14 +58,15 @@ pub(super) const ALL: &[Definition] = &[
          temp_files int8, temp_bytes int8, deadlocks int8, checksum_failures int8, checksum_last_failure timestamptz, \
          blk_read_time float8, blk_write_time float8, session_time float8, active_time float8, \
          idle_in_transaction_time float8, sessions int8, sessions_abandoned int8, sessions_fatal int8, \
-         sessions_killed int8, stats_reset timestamptz",
+         sessions_killed int8, parallel_workers_to_launch int8 18.., parallel_workers_launched int8 18.., \
+         stats_reset timestamptz",
         databases,
     ),
     (
         12_271,
         "pg_stat_database_conflicts",
         "datid oid, datname name, confl_tablespace int8, confl_lock int8, confl_snapshot int8, confl_bufferpin int8, \
-         confl_deadlock int8",
+         confl_deadlock int8, confl_active_logicalslot int8 17..",
         |relation, seen| {
             let row = |(oid, name, stats): (u32, &str, Arc<DatabaseStats>)| {
                 relation.row(&[
@@ -84,9 +88,9 @@ pub(super) const ALL: &[Definition] = &[
     (
         12_289,
         "pg_stat_bgwriter",
-        "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, checkpoint_sync_time float8, \
-         buffers_checkpoint int8, buffers_clean int8, maxwritten_clean int8, buffers_backend int8, \
-         buffers_backend_fsync int8, buffers_alloc int8, stats_reset timestamptz",
+        "checkpoints_timed int8 ..15, checkpoints_req int8 ..15, checkpoint_write_time float8 ..15, \
+         checkpoint_sync_time float8 ..15, buffers_checkpoint int8 ..15, buffers_clean int8, maxwritten_clean int8, \
+         buffers_backend int8 ..15, buffers_backend_fsync int8 ..15, buffers_alloc int8, stats_reset timestamptz",
         |relation, seen| {
             engine_row(
                 relation,
@@ -96,10 +100,28 @@ pub(super) const ALL: &[Definition] = &[
         },
     ),
     (
+        12_410,
+        "pg_stat_checkpointer",
+        "num_timed int8 17.., num_requested int8 17.., num_done int8 18.., restartpoints_timed int8 17.., \
+         restartpoints_req int8 17.., restartpoints_done int8 17.., write_time float8 17.., sync_time float8 17.., \
+         buffers_written int8 17.., slru_written int8 18.., stats_reset timestamptz 17..",
+        |relation, seen| engine_row(relation, seen, Vec::new()),
+    ),
+    (
+        12_411,
+        "pg_stat_io",
+        "backend_type text 17.., object text 17.., context text 17.., reads int8 17.., read_bytes numeric 18.., \
+         read_time float8 17.., writes int8 17.., write_bytes numeric 18.., write_time float8 17.., \
+         writebacks int8 17.., writeback_time float8 17.., extends int8 17.., extend_bytes numeric 18.., \
+         extend_time float8 17.., op_bytes int8 17..17, hits int8 17.., evictions int8 17.., reuses int8 17.., \
+         fsyncs int8 17.., fsync_time float8 17.., stats_reset timestamptz 17..",
+        page_cache,
+    ),
+    (
         12_293,
         "pg_stat_wal",
-        "wal_records int8, wal_fpi int8, wal_bytes numeric, wal_buffers_full int8, wal_write int8, wal_sync int8, \
-         wal_write_time float8, wal_sync_time float8, stats_reset timestamptz",
+        "wal_records int8, wal_fpi int8, wal_bytes numeric, wal_buffers_full int8, wal_write int8 ..17, \
+         wal_sync int8 ..17, wal_write_time float8 ..17, wal_sync_time float8 ..17, stats_reset timestamptz",
         |relation, seen| {
             let bytes = Numeric::from(seen.cx.db()?.txns.pool().store().vdl().0.cast_signed());
             engine_row(
@@ -123,6 +145,26 @@ fn engine_row(
 ) -> SqlResult<Vec<Vec<Datum>>> {
     set.push(("stats_reset", Datum::TimestampTz(seen.cx.db()?.started)));
     Ok(vec![relation.row(&set)])
+}
+
+/// Computes `pg_stat_io`. Its only row describes the page cache, which writes no pages.
+fn page_cache(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    const PAGE_BYTES: u64 = 8192;
+    let stats = seen.cx.db()?.txns.pool().stats();
+    let bytes = |pages: u64| Datum::numeric(Numeric::from((pages * PAGE_BYTES).cast_signed()));
+    let mut set = vec![
+        ("backend_type", Datum::text("client backend")),
+        ("object", Datum::text("relation")),
+        ("context", Datum::text("normal")),
+        ("reads", count(stats.misses)),
+        ("read_bytes", bytes(stats.misses)),
+        ("write_bytes", bytes(0)),
+        ("op_bytes", count(PAGE_BYTES)),
+        ("hits", count(stats.hits)),
+        ("evictions", count(stats.evictions)),
+    ];
+    set.extend(["read_time", "extends", "extend_time", "reuses"].map(|column| (column, Datum::Null)));
+    engine_row(relation, seen, set)
 }
 
 /// Returns the OID, name and statistics of each database. One that is not open has counted nothing.
@@ -175,6 +217,8 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
         set.extend(summed.map(|(column, counter)| (column, count(totals.get(counter)))));
         set.extend(
             ["checksum_failures", "sessions_abandoned", "sessions_fatal", "sessions_killed"]
+                .into_iter()
+                .chain(["parallel_workers_to_launch", "parallel_workers_launched"])
                 .map(|column| (column, Datum::Null)),
         );
         relation.row(&set)
@@ -246,10 +290,13 @@ fn table_rows<'s>(
                 table.indexes.iter().map(|index| table.store.stats.index(index.oid)).collect();
             let sum = |counter: R| indexes.iter().map(|index| index.get(counter)).sum::<u64>();
             put("idx_scan", count(sum(R::Scans)));
+            put("last_idx_scan", time(indexes.iter().map(|index| index.last_scan()).max().unwrap_or(0)));
             put("idx_tup_fetch", count(sum(R::RowsFetched) + stats.get(R::RowsFetched)));
             put("idx_blks_read", count(sum(R::BlocksRead)));
             put("idx_blks_hit", count(sum(R::BlocksHit)));
         }
+        put("last_seq_scan", time(stats.last_scan()));
+        put("n_tup_newpage_upd", count(0));
         put("last_vacuum", time(stats.get(R::LastVacuum).cast_signed()));
         put("last_autovacuum", time(stats.get(R::LastAutoVacuum).cast_signed()));
         put("last_analyze", time(stats.get(R::LastPartitionedAnalyze).cast_signed()));
@@ -282,6 +329,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             ("relname", Datum::text(table.name.as_str())),
             ("indexrelname", Datum::text(index.name.as_str())),
             ("idx_scan", count(stats.get(R::Scans))),
+            ("last_idx_scan", time(stats.last_scan())),
             ("idx_tup_read", count(stats.get(R::RowsRead))),
             ("idx_tup_fetch", count(stats.get(R::RowsFetched))),
             ("idx_blks_read", count(stats.get(R::BlocksRead))),

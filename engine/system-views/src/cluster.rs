@@ -21,8 +21,8 @@ pub(super) const ALL: &[Definition] = &[
         1262,
         "pg_database",
         "oid oid, datname name, datdba oid, encoding int4, datlocprovider char, datistemplate bool, datallowconn bool, \
-         datconnlimit int4, datfrozenxid xid, datminmxid xid, dattablespace oid, datcollate text, datctype text, \
-         daticulocale text, datcollversion text, datacl _aclitem",
+         dathasloginevt bool 17.., datconnlimit int4, datfrozenxid xid, datminmxid xid, dattablespace oid, datcollate text, datctype text, \
+         daticulocale text ..15, datlocale text 17.., daticurules text 17.., datcollversion text, datacl _aclitem",
         databases,
     ),
     (
@@ -106,16 +106,25 @@ pub(super) const ALL: &[Definition] = &[
     (
         12_403,
         "pg_prepared_statements",
-        "name text, statement text, prepare_time timestamptz, parameter_types _regtype, from_sql bool, generic_plans int8, \
-         custom_plans int8",
+        "name text, statement text, prepare_time timestamptz, parameter_types _regtype, result_types _regtype 17.., \
+         from_sql bool, generic_plans int8, custom_plans int8",
         |relation, seen| {
             let row = |(name, of): (Box<str>, PreparedInfo)| {
-                let types = of.types.into_iter().map(Datum::Oid).collect();
+                let array = |types: Vec<u32>| {
+                    Datum::array(Array::from_items(
+                        SqlType::REGTYPE,
+                        types.into_iter().map(Datum::Oid).collect(),
+                    ))
+                };
                 relation.row(&[
                     ("name", Datum::text(&*name)),
                     ("statement", Datum::text(&*of.statement)),
                     ("prepare_time", Datum::TimestampTz(of.created)),
-                    ("parameter_types", Datum::array(Array::from_items(SqlType::REGTYPE, types))),
+                    ("parameter_types", array(of.types)),
+                    (
+                        "result_types",
+                        seen.cx.ctx.prepared_statements().result_types(&name).map_or(Datum::Null, array),
+                    ),
                     ("from_sql", Datum::Bool(of.from_sql)),
                     ("generic_plans", Datum::Null),
                     ("custom_plans", Datum::Null),
@@ -182,7 +191,8 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("dattablespace", Datum::Oid(sextant_functions::DEFAULT_TABLESPACE)),
             ("datcollate", Datum::text(locale.lc_collate)),
             ("datctype", Datum::text(locale.lc_ctype)),
-            ("daticulocale", text(locale.icu_locale_option)),
+            ("daticulocale", text(locale.icu_locale_option.clone())),
+            ("datlocale", text(locale.icu_locale_option)),
             ("datcollversion", text(locale.collation_version)),
         ])
     };

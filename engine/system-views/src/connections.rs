@@ -16,9 +16,11 @@ pub(super) const ALL: &[Definition] = &[
     (
         12_253,
         "pg_stat_gssapi",
-        "pid int4, gss_authenticated bool, principal text, encrypted bool",
+        "pid int4, gss_authenticated bool, principal text, encrypted bool, credentials_delegated bool 17..",
         |relation, seen| {
-            Ok(of_sessions(relation, seen, |_| vec![Datum::Bool(false), Datum::Null, Datum::Bool(false)]))
+            Ok(of_sessions(relation, seen, |_| {
+                vec![Datum::Bool(false), Datum::Null, Datum::Bool(false), Datum::Bool(false)]
+            }))
         },
     ),
 ];

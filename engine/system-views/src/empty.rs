@@ -29,7 +29,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         "pg_seclabels",
         "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text",
     ),
-    (6243, "pg_parameter_acl", "oid oid, parname text, paracl _aclitem"),
     (
         12_275,
         "pg_stat_user_functions",
@@ -47,7 +46,7 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     (
         12_118,
         "pg_ident_file_mappings",
-        "line_number int4, map_name text, sys_name text, pg_username text, error text",
+        "map_number int4 17.., file_name text 17.., line_number int4, map_name text, sys_name text, pg_username text, error text",
     ),
     (
         12_232,
@@ -78,12 +77,20 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         "pg_stat_progress_analyze",
         "pid int4, datid oid, datname name, relid oid, phase text, sample_blks_total int8, sample_blks_scanned int8, \
          ext_stats_total int8, ext_stats_computed int8, child_tables_total int8, child_tables_done int8, \
-         current_child_table_relid oid",
+         current_child_table_relid oid, delay_time float8 18..",
     ),
     (
         12_317,
         "pg_stat_progress_basebackup",
         "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, tablespaces_streamed int8",
+    ),
+    (12_413, "pg_shmem_allocations_numa", "name text 18.., numa_node int4 18.., size int8 18.."),
+    (
+        12_414,
+        "pg_aios",
+        "pid int4 18.., io_id int4 18.., io_generation int8 18.., state text 18.., operation text 18.., off int8 18.., \
+         length int8 18.., target text 18.., handle_data_len int2 18.., raw_result int4 18.., result text 18.., \
+         target_desc text 18.., f_sync bool 18.., f_localmem bool 18.., f_buffered bool 18..",
     ),
     (
         12_332,

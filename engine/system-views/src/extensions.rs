@@ -4,7 +4,7 @@ use sextant_catalog::{
     CatalogSnapshot, EXTENSIONS, Extension, ExtensionControl, ObjectAddress, PG_CATALOG, PG_EXTENSION,
     PLPGSQL,
 };
-use sextant_values::{Array, Datum, SqlResult, SqlType};
+use sextant_values::{Array, Datum, PostgresVersion, SqlResult, SqlType};
 
 use super::Definition;
 
@@ -30,7 +30,7 @@ pub(super) const ALL: &[Definition] = &[
                 Some(installed_row(
                     view,
                     named,
-                    (of.is_relocatable(), of.version),
+                    (of.is_relocatable(), of.version_in(seen.cx.ctx.reported_version())),
                     &view.dumped_relations(of),
                 ))
             });
@@ -51,8 +51,9 @@ pub(super) const ALL: &[Definition] = &[
         "name name, default_version text, installed_version text, comment text",
         |_, seen| {
             let builtin = |of: &Extension| {
-                let installed = seen.view.extension_schema(of).map(|_| of.version);
-                [Some(of.name), Some(of.version), installed, Some(of.description)].map(text).to_vec()
+                let version = of.version_in(seen.cx.ctx.reported_version());
+                let installed = seen.view.extension_schema(of).map(|_| version);
+                [Some(of.name), Some(version), installed, Some(of.description)].map(text).to_vec()
             };
             let mut rows: Vec<Vec<Datum>> = EXTENSIONS.iter().map(builtin).collect();
             for package in seen.view.extension_packages() {
@@ -72,7 +73,7 @@ pub(super) const ALL: &[Definition] = &[
         "pg_available_extension_versions",
         "name name, version text, installed bool, superuser bool, trusted bool, relocatable bool, schema name, \
          requires _name, comment text",
-        |_, seen| available_versions(&seen.view),
+        |_, seen| available_versions(&seen.view, seen.cx.ctx.reported_version()),
     ),
 ];
 
@@ -102,7 +103,7 @@ fn installed_row(
     ]
 }
 
-fn available_versions(view: &CatalogSnapshot) -> SqlResult<Vec<Vec<Datum>>> {
+fn available_versions(view: &CatalogSnapshot, reported: PostgresVersion) -> SqlResult<Vec<Vec<Datum>>> {
     let row =
         |(name, version): (&str, &str), [is_installed, is_trusted]: [bool; 2], control: ExtensionControl| {
             let flags = [is_installed, true, is_trusted, control.is_relocatable].map(Datum::Bool);
@@ -120,7 +121,7 @@ fn available_versions(view: &CatalogSnapshot) -> SqlResult<Vec<Vec<Datum>>> {
             ..ExtensionControl::default()
         };
         rows.push(row(
-            (of.name, of.version),
+            (of.name, of.version_in(reported)),
             [view.extension_schema(of).is_some(), of.is_trusted()],
             control,
         ));

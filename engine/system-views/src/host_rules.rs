@@ -8,8 +8,8 @@ use super::{Definition, SystemRelation, SystemScanContext};
 pub(super) const ALL: &[Definition] = &[(
     12_114,
     "pg_hba_file_rules",
-    "line_number int4, type text, database _text, user_name _text, address text, netmask text, auth_method text, \
-     options _text, error text",
+    "rule_number int4 17.., file_name text 17.., line_number int4, type text, database _text, user_name _text, \
+     address text, netmask text, auth_method text, options _text, error text",
     rules,
 )];
 
@@ -23,10 +23,14 @@ fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         true => Datum::Null,
         false => Datum::array(Array::from_items(SqlType::TEXT, words.into_iter().map(Datum::text).collect())),
     };
+    let (file, mut number) = (seen.cx.ctx.setting("hba_file").filter(|name| !name.is_empty()), 0);
     let row = |HostRule { line, rule, error }| {
+        number += i32::from(error.is_none());
         let columns = rule.unwrap_or_default();
         let word = |word: String| text(Some(word).filter(|word| !word.is_empty()));
         relation.row(&[
+            ("rule_number", if error.is_none() { Datum::Int4(number) } else { Datum::Null }),
+            ("file_name", text(file.clone())),
             ("line_number", Datum::Int4(i32::try_from(line).unwrap_or(i32::MAX))),
             ("type", word(columns.kind)),
             ("database", list(columns.databases)),

@@ -4,12 +4,16 @@
 //! The stored catalog (`catalog::system`) has its own format, so the two can change independently. A transaction sees its own
 //! catalog changes.
 //!
+//! Each version of PostgreSQL has its own relations and columns. A column that not all versions have is followed by their range, as in
+//! `relallfrozen int4 18..`. One row function serves all versions, and sets its columns by name.
+//!
 //! Conditions on OIDs and names select the objects whose rows are computed: `keys` finds them, and `sources` passes them to the
 //! row functions of the modules below.
 //!
 //! | module | shows |
 //! | --- | --- |
 //! | `relations` | tables, columns, indexes, constraints |
+//! | `later_constraints` | the constraints and generated columns of PostgreSQL 18 |
 //! | `descriptions` | comments on objects |
 //! | `locked_classes` | `pg_class` under a locking clause |
 //! | `properties` | storage parameters and other properties of relations and columns |
@@ -32,7 +36,7 @@
 //! | `foreign_data` | foreign-data wrappers, servers, user mappings and foreign tables |
 //! | `text_search` | text search configurations and dictionaries |
 //! | `statistics` | the planner's statistics |
-//! | `activity_counters`, `progress` | cumulative statistics, and the progress of long commands |
+//! | `activity_counters`, `progress`, `wait_events` | cumulative statistics, the progress of long commands, and what sessions can wait for |
 //! | `views`, `fragments` | the system views defined in SQL; the pieces of SQL that they share |
 //! | `typed_views`, `privilege_views`, `usage_views`, `dependency_views` | more `information_schema` views: data types, privileges, usage |
 //! | `empty` | empty relations for features that Sextant lacks |
@@ -56,6 +60,7 @@ mod foreign_data;
 mod host_rules;
 mod joint_statistics;
 pub(crate) mod keys;
+mod later_constraints;
 mod load_history;
 mod locked_classes;
 mod locks;
@@ -80,6 +85,7 @@ pub mod typed_views;
 mod types;
 pub mod usage_views;
 pub mod views;
+mod wait_events;
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -90,7 +96,7 @@ use sextant_expr::EvalCx;
 pub use sextant_expr::rel::SystemRelationSize;
 use sextant_expr::rel::{SystemHeading, SystemKey, SystemSource};
 use sextant_resources::Lazy;
-use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, oids};
+use sextant_values::{Datum, FormatContext, PostgresVersion, SqlResult, SqlType, decode_text, oids};
 
 use self::keys::Keys;
 use self::sources::BuiltinRows;
@@ -98,6 +104,10 @@ use self::sources::BuiltinRows;
 /// A system relation whose rows are computed when it is read.
 pub struct SystemRelation {
     heading: SystemHeading,
+    /// The version whose shape the relation has.
+    version: PostgresVersion,
+    /// The number of columns that `*` lists. Only [`find_for_old_definition`] returns a relation with more.
+    listed_width: usize,
     rows: Rows,
     keys: Keys,
     builtin: OnceLock<BuiltinRows>,
@@ -122,7 +132,7 @@ pub struct SystemScanContext<'a> {
 /// A system relation's OID, name, columns (as `name type, name type`) and row function.
 type Definition = (u32, &'static str, &'static str, Rows);
 
-static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
+fn definitions() -> impl Iterator<Item = Definition> {
     let defined = [
         relations::ALL,
         descriptions::ALL,
@@ -151,36 +161,94 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         host_rules::ALL,
         file_settings::ALL,
         events::ALL,
+        wait_events::ALL,
     ];
     let defined = defined.into_iter().flatten().copied();
     let empty = empty::ALL
         .iter()
         .map(|(oid, name, columns)| -> Definition { (*oid, name, columns, |_, _| Ok(Vec::new())) });
-    let relation = |(oid, name, columns, rows): Definition| SystemRelation {
-        heading: SystemHeading { oid, name, columns: columns.split(", ").map(column).collect() },
-        rows,
-        keys: Keys::default(),
-        builtin: OnceLock::new(),
-        stored_positions: OnceLock::new(),
-    };
-    let keyed =
-        defined.map(relation).map(|relation| SystemRelation { keys: Keys::of(&relation), ..relation });
-    keyed.chain(empty.map(relation)).map(|relation| (relation.name, relation)).collect()
-});
+    defined.chain(empty)
+}
 
-fn column(text: &'static str) -> (&'static str, SqlType) {
-    let (name, ty) = text.split_once(' ').unwrap_or((text, "text"));
+type Relations = BTreeMap<&'static str, SystemRelation>;
+
+/// Returns the relations that a version has, which are those with a column. With `adds_later`, the columns and relations that only later
+/// versions have follow as unlisted ones.
+fn relations_of(version: PostgresVersion, adds_later: bool) -> Relations {
+    let relation = |(oid, name, columns, rows): Definition| {
+        let all = columns.split(", ").map(column);
+        let mut columns: Vec<_> =
+            all.clone().filter(|(_, range)| version.is_in(range)).map(|(own, _)| own).collect();
+        let listed_width = columns.len();
+        for (later, _) in all.filter(|_| adds_later) {
+            if columns.iter().all(|(name, _)| *name != later.0) {
+                columns.push(later);
+            }
+        }
+        let relation = SystemRelation {
+            listed_width: if listed_width == 0 { columns.len() } else { listed_width },
+            heading: SystemHeading { oid, name, columns },
+            version,
+            rows,
+            keys: Keys::default(),
+            builtin: OnceLock::new(),
+            stored_positions: OnceLock::new(),
+        };
+        let is_empty = empty::ALL.iter().any(|(own, ..)| *own == oid);
+        (relation.listed_width > 0).then(|| {
+            (name, if is_empty { relation } else { SystemRelation { keys: Keys::of(&relation), ..relation } })
+        })
+    };
+    definitions().filter_map(relation).collect()
+}
+
+fn in_version(version: PostgresVersion) -> &'static Relations {
+    static ALL: [OnceLock<Relations>; PostgresVersion::ALL.len()] = [const { OnceLock::new() }; _];
+    ALL[version_index(version)].get_or_init(|| relations_of(version, false))
+}
+
+fn version_index(version: PostgresVersion) -> usize {
+    PostgresVersion::ALL.iter().take_while(|earlier| **earlier < version).count()
+}
+
+/// Reads `name type range`, and returns the column and its range of versions.
+fn column(text: &'static str) -> ((&'static str, SqlType), &'static str) {
+    let mut words = text.split(' ');
+    let (name, ty) = (words.next().unwrap_or_default(), words.next().unwrap_or("text"));
     // Types that occur only in system columns are shown as text.
     let array = || {
         if ty == "_regtype" { SqlType::from_oid_unchecked(2211) } else { SqlType::from_oid_unchecked(1009) }
     };
     let other = || if ty.starts_with('_') { array() } else { SqlType::TEXT };
-    (name, SqlType::from_name(ty).unwrap_or_else(other))
+    ((name, SqlType::from_name(ty).unwrap_or_else(other)), words.next().unwrap_or_default())
 }
 
-/// Looks up a system relation by name.
+/// Looks up a system relation of PostgreSQL 15 by name.
 pub fn find(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
-    if matches!(schema, None | Some("pg_catalog")) { ALL.get(name) } else { None }
+    find_in(PostgresVersion::V15, schema, name)
+}
+
+/// Looks up a system relation of a version by name.
+pub fn find_in(
+    version: PostgresVersion,
+    schema: Option<&str>,
+    name: &str,
+) -> Option<&'static SystemRelation> {
+    in_version(version).get(name).filter(|_| matches!(schema, None | Some("pg_catalog")))
+}
+
+/// Looks up a system relation for a stored definition that has recorded no version. It lists the columns of version 15, and has the later
+/// ones too, because the session that created the definition may have named them.
+pub fn find_for_old_definition(schema: Option<&str>, name: &str) -> Option<&'static SystemRelation> {
+    static ALL: Lazy<Relations> = Lazy::new(|| relations_of(PostgresVersion::V15, true));
+    ALL.get(name).filter(|_| matches!(schema, None | Some("pg_catalog")))
+}
+
+/// Looks up a system relation by OID. If `version` lacks it, it is that of the latest version.
+pub fn by_oid(version: PostgresVersion, oid: u32) -> Option<&'static SystemRelation> {
+    [version, PostgresVersion::LATEST]
+        .into_iter()
+        .find_map(|version| all_in(version).find(|own| own.oid == oid))
 }
 
 /// Set-returning functions that are implemented as scans of a system relation, as (function, relation) pairs.
@@ -199,9 +267,13 @@ pub fn relation_of_function(schema: Option<&str>, name: &str) -> Option<&'static
     find(schema, relation)
 }
 
-/// Returns all system relations.
+/// Returns all system relations of PostgreSQL 15.
 pub fn all() -> impl Iterator<Item = &'static SystemRelation> {
-    ALL.values()
+    all_in(PostgresVersion::V15)
+}
+
+fn all_in(version: PostgresVersion) -> impl Iterator<Item = &'static SystemRelation> {
+    in_version(version).values()
 }
 
 impl std::fmt::Debug for SystemRelation {
@@ -213,7 +285,22 @@ impl std::fmt::Debug for SystemRelation {
 /// Sets the column `name` of a row.
 fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
     if let Some(n) = relation.position(name) {
-        row[n] = value;
+        row[n] = in_width(value, relation.columns[n].1);
+    }
+}
+
+/// Narrows an `integer` for a column that is a `smallint` in later versions.
+fn in_width(value: Datum, ty: SqlType) -> Datum {
+    match value {
+        Datum::Int4(n) if ty.oid == oids::INT2 => Datum::Int2(n as i16),
+        other => other,
+    }
+}
+
+impl SystemScanContext<'_> {
+    /// Whether the session reports `version` or a later one. This decides which rows exist, even in a view of an earlier version.
+    fn reports(&self, version: PostgresVersion) -> bool {
+        self.cx.ctx.reported_version() >= version
     }
 }
 
@@ -250,6 +337,47 @@ impl SystemSource for SystemRelation {
 }
 
 impl SystemRelation {
+    /// Returns the number of columns that `*` lists.
+    #[must_use]
+    pub fn listed_width(&self) -> usize {
+        self.listed_width
+    }
+
+    /// Returns the positions of the columns in the primary key of a catalog. A view has none.
+    #[must_use]
+    pub fn primary_key(&self) -> Option<Vec<usize>> {
+        let names = match self.name {
+            "pg_aggregate" => "aggfnoid",
+            "pg_attribute" => "attrelid attnum",
+            "pg_auth_members" if self.version == PostgresVersion::V15 => "roleid member",
+            "pg_db_role_setting" => "setdatabase setrole",
+            "pg_description" | "pg_init_privs" => "objoid classoid objsubid",
+            "pg_foreign_table" => "ftrelid",
+            "pg_index" => "indexrelid",
+            "pg_inherits" => "inhrelid inhseqno",
+            "pg_largeobject" => "loid pageno",
+            "pg_partitioned_table" => "partrelid",
+            "pg_range" => "rngtypid",
+            "pg_replication_origin" => "roident",
+            "pg_seclabel" => "objoid classoid objsubid provider",
+            "pg_sequence" => "seqrelid",
+            "pg_shdescription" => "objoid classoid",
+            "pg_shseclabel" => "objoid classoid provider",
+            "pg_statistic" => "starelid staattnum stainherit",
+            "pg_statistic_ext_data" => "stxoid stxdinherit",
+            "pg_subscription_rel" => "srrelid srsubid",
+            "pg_ts_config_map" => "mapcfg maptokentype mapseqno",
+            _ if self.oid < sextant_catalog::query_layer::FIRST_SYSTEM_VIEW_OID => "oid",
+            _ => return None,
+        };
+        names.split(' ').map(|name| self.position(name)).collect()
+    }
+
+    /// Returns a statistics target, whose default is -1 up to version 16, and NULL from then on.
+    fn statistics_target(&self, target: i32) -> Datum {
+        if target < 0 && self.version >= PostgresVersion::V17 { Datum::Null } else { Datum::Int4(target) }
+    }
+
     fn position(&self, column: &str) -> Option<usize> {
         self.columns.iter().position(|(name, _)| *name == column)
     }
@@ -258,7 +386,7 @@ impl SystemRelation {
     fn row(&self, set: &[(&str, Datum)]) -> Vec<Datum> {
         let value = |(name, ty): &(&str, SqlType)| {
             let given = set.iter().find(|(given, _)| given == name);
-            given.map_or_else(|| nothing(*ty), |(_, datum)| datum.clone())
+            given.map_or_else(|| nothing(*ty), |(_, datum)| in_width(datum.clone(), *ty))
         };
         self.columns.iter().map(value).collect()
     }
@@ -305,7 +433,7 @@ fn converted(datum: &Datum, ty: SqlType) -> SqlResult<Datum> {
             decode_text(&array, ty, &FormatContext::default())
         }
         Datum::Text(text) if ty.is_array() => decode_text(text, ty, &FormatContext::default()),
-        other => Ok(other.clone()),
+        other => Ok(in_width(other.clone(), ty)),
     }
 }
 

@@ -1,13 +1,13 @@
 //! `pg_class` as a query with a locking clause reads it.
 
 use std::ops::Deref;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use sextant_catalog::CatalogSnapshot;
 use sextant_catalog::system_tables::PG_CLASS;
 use sextant_expr::EvalCx;
 use sextant_expr::rel::{RowLocking, SystemHeading, SystemKey, SystemSource};
-use sextant_tables::txn::LockWait;
+use sextant_resources::sync::Mutex;
 use sextant_values::{Datum, SqlResult};
 
 use crate::SystemRelation;
@@ -18,8 +18,8 @@ struct LockedClasses {
     locking: RowLocking,
 }
 
-/// Plans refer to static sources, so there is one for each lock mode and wait policy.
-static SOURCES: [[OnceLock<LockedClasses>; 3]; 4] = [const { [const { OnceLock::new() }; 3] }; 4];
+/// Plans refer to static sources, so there is one for each shape of the relation, lock mode and wait policy.
+static SOURCES: Mutex<Vec<&'static LockedClasses>> = Mutex::new(Vec::new());
 
 impl SystemRelation {
     /// Returns this relation with a lock on the rows that a query returns, or `None` if its rows cannot be locked.
@@ -28,10 +28,13 @@ impl SystemRelation {
         if self.oid != PG_CLASS.oid {
             return None;
         }
-        let policy = usize::from(locking.wait_policy == LockWait::NoWait) + usize::from(locking.skip_locked);
-        let source: &'static LockedClasses =
-            SOURCES[locking.lock as usize][policy].get_or_init(|| LockedClasses { classes: self, locking });
-        Some(source)
+        let mut sources = SOURCES.lock();
+        let known = sources.iter().position(|one| std::ptr::eq(one.classes, self) && one.locking == locking);
+        let n = known.unwrap_or_else(|| {
+            sources.push(Box::leak(Box::new(LockedClasses { classes: self, locking })));
+            sources.len() - 1
+        });
+        Some(sources[n])
     }
 }
 

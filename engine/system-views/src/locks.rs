@@ -31,9 +31,23 @@ pub(super) const ALL: &[Definition] = &[
         "userid oid, dbid oid, toplevel bool, queryid int8, query text, plans int8, total_plan_time float8, \
          min_plan_time float8, max_plan_time float8, mean_plan_time float8, stddev_plan_time float8, calls int8, \
          total_exec_time float8, min_exec_time float8, max_exec_time float8, mean_exec_time float8, \
-         stddev_exec_time float8, rows int8",
+         stddev_exec_time float8, rows int8, shared_blks_hit int8, shared_blks_read int8, shared_blks_dirtied int8, \
+         shared_blks_written int8, local_blks_hit int8, local_blks_read int8, local_blks_dirtied int8, \
+         local_blks_written int8, temp_blks_read int8, temp_blks_written int8, blk_read_time float8 ..15, \
+         blk_write_time float8 ..15, shared_blk_read_time float8 17.., shared_blk_write_time float8 17.., \
+         local_blk_read_time float8 17.., local_blk_write_time float8 17.., temp_blk_read_time float8, \
+         temp_blk_write_time float8, wal_records int8, wal_fpi int8, wal_bytes numeric, wal_buffers_full int8 18.., \
+         jit_functions int8, jit_generation_time float8, jit_inlining_count int8, jit_inlining_time float8, \
+         jit_optimization_count int8, jit_optimization_time float8, jit_emission_count int8, jit_emission_time float8, \
+         jit_deform_count int8 17.., jit_deform_time float8 17.., parallel_workers_to_launch int8 18.., \
+         parallel_workers_launched int8 18.., stats_since timestamptz 17.., minmax_stats_since timestamptz 17..",
         statements,
     ),
+    (12_412, "pg_stat_statements_info", "dealloc int8, stats_reset timestamptz", |_, seen| {
+        let db = seen.cx.db()?;
+        let (evictions, reset_at) = db.statements.evictions_and_reset_time();
+        Ok(vec![vec![Datum::Int8(evictions), Datum::TimestampTz(reset_at)]])
+    }),
 ];
 
 /// The nominal number of rows per page, used to show a row ID as a page and tuple number.
@@ -136,13 +150,20 @@ fn prepared(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<V
 }
 
 fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let all = seen.cx.db()?.statements.all();
+    let mut all = Vec::new();
+    seen.cx.db()?.for_each_open_database(&mut |database| {
+        let oid = database.catalog.view(None).current_database_oid();
+        all.extend(database.statements.all().into_iter().map(|tally| (oid, tally)));
+    });
     let may_watch = seen.may_see_activity_of(BOOTSTRAP_OWNER);
-    let row = |tally: &std::sync::Arc<sextant_session::database::statement_stats::StatementStatsEntry>| {
+    let row = |(database, tally): &(
+        u32,
+        std::sync::Arc<sextant_session::database::statement_stats::StatementStatsEntry>,
+    )| {
         let counts = tally.counters();
         relation.row(&[
             ("userid", Datum::Oid(BOOTSTRAP_OWNER)),
-            ("dbid", Datum::Oid(seen.view.current_database_oid())),
+            ("dbid", Datum::Oid(*database)),
             ("toplevel", Datum::Bool(true)),
             ("queryid", if may_watch { Datum::Int8(tally.id) } else { Datum::Null }),
             ("query", Datum::text(if may_watch { tally.text.as_str() } else { INSUFFICIENT_PRIVILEGE_TEXT })),
@@ -158,6 +179,9 @@ fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             ("mean_exec_time", Datum::Float8(counts.mean())),
             ("stddev_exec_time", Datum::Float8(counts.deviation())),
             ("rows", Datum::Int8(counts.rows as i64)),
+            ("wal_bytes", Datum::numeric(sextant_values::Numeric::from(0_i64))),
+            ("stats_since", Datum::TimestampTz(tally.since())),
+            ("minmax_stats_since", Datum::TimestampTz(tally.since())),
         ])
     };
     Ok(all.iter().map(row).collect())

@@ -1,4 +1,4 @@
-//! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
+//! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl`, `pg_init_privs` and `pg_parameter_acl`.
 
 use sextant_catalog::{
     Acl, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, FIRST_USER_OID, ObjectAddress, ObjectId, Relation,
@@ -32,6 +32,14 @@ pub(super) const ALL: &[Definition] = &[
         "objoid oid, classoid oid, objsubid int4, privtype char, initprivs _aclitem",
         initial,
     ),
+    (6243, "pg_parameter_acl", "oid oid, parname text, paracl _aclitem", |relation, seen| {
+        // This OID is arbitrary, because nothing refers to it.
+        let row = |((name, acl), oid): ((&str, Acl), u32)| {
+            let acl = shown_acl(seen.cx, &seen.view, &acl);
+            relation.row(&[("oid", Datum::Oid(oid)), ("parname", Datum::text(name)), ("paracl", acl)])
+        };
+        Ok(seen.view.parameter_acls().zip(FIRST_USER_OID..).map(row).collect())
+    }),
 ];
 
 impl SystemScanContext<'_> {
@@ -126,7 +134,10 @@ fn default_acls(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlR
 fn initial(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut initial = seen.view.initial_acls();
     let views = seen.view.relations().filter(|one| is_system_view(one)).map(Relation::oid);
-    for oid in super::relations::listed().map(|system| system.oid).chain(views) {
+    for oid in super::relations::listed(sextant_values::PostgresVersion::LATEST)
+        .map(|system| system.oid)
+        .chain(views)
+    {
         initial.push((ObjectAddress::Relation(oid, 0), Acl::of_system_relation(oid)));
     }
     let row = |on: ObjectAddress, acl: &Acl, origin: &str| {

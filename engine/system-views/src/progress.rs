@@ -14,7 +14,9 @@ pub(super) const ALL: &[Definition] = &[
         12_302,
         "pg_stat_progress_vacuum",
         "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, heap_blks_scanned int8, \
-         heap_blks_vacuumed int8, index_vacuum_count int8, max_dead_tuples int8, num_dead_tuples int8",
+         heap_blks_vacuumed int8, index_vacuum_count int8, max_dead_tuples int8 ..15, num_dead_tuples int8 ..15, \
+         max_dead_tuple_bytes int8 17.., dead_tuple_bytes int8 17.., num_dead_item_ids int8 17.., \
+         indexes_total int8 17.., indexes_processed int8 17.., delay_time float8 18..",
         |relation, seen| {
             rows(relation, seen, |progress| vacuum(progress).filter(|_| cluster(progress, seen).is_none()))
         },
@@ -39,7 +41,7 @@ pub(super) const ALL: &[Definition] = &[
         12_322,
         "pg_stat_progress_copy",
         "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, bytes_total int8, \
-         tuples_processed int8, tuples_excluded int8",
+         tuples_processed int8, tuples_excluded int8, tuples_skipped int8 17..",
         |relation, seen| rows(relation, seen, copy),
     ),
 ];
@@ -89,6 +91,7 @@ fn copy(progress: &Progress) -> Option<Columns> {
         ("bytes_processed", count(progress.bytes)),
         ("tuples_processed", count(progress.rows_done)),
         ("tuples_excluded", count(progress.rows_excluded)),
+        ("tuples_skipped", Datum::Null),
     ])
 }
 

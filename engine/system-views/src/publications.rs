@@ -11,8 +11,8 @@ pub(super) const ALL: &[Definition] = &[
         6104,
         "pg_publication",
         "oid oid, pubname name, pubowner oid, puballtables bool, pubinsert bool, pubupdate bool, pubdelete bool, \
-         pubtruncate bool, pubviaroot bool",
-        |_, seen| {
+         pubtruncate bool, pubviaroot bool, pubgencols char 18..",
+        |relation, seen| {
             let row = |one: Publication| {
                 let (owner, actions) = (seen.view.owner_of(ObjectAddress::Publication(one.oid)), one.actions);
                 let flags = [
@@ -26,6 +26,8 @@ pub(super) const ALL: &[Definition] = &[
                 [Datum::Oid(one.oid), Datum::text(one.name), Datum::Oid(owner)]
                     .into_iter()
                     .chain(flags.map(Datum::Bool))
+                    .chain([super::char("n")])
+                    .take(relation.columns.len())
                     .collect()
             };
             Ok(seen.view.publications().map(row).collect())
@@ -76,6 +78,8 @@ fn tables(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec
         let (attnums, filter) = listed.map(|listed| (listed.attnums, listed.filter)).unwrap_or_default();
         let columns =
             table.live_columns().filter(|(n, _)| attnums.is_empty() || attnums.contains(&(*n as i16 + 1)));
+        let columns = columns
+            .filter(|(_, column)| !column.generated || !seen.reports(sextant_values::PostgresVersion::V18));
         let names = Array::from_items(
             SqlType::NAME,
             columns.map(|(_, column)| Datum::text(column.name.as_str())).collect(),

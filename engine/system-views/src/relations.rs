@@ -18,18 +18,22 @@ use sextant_functions::{
 use sextant_resources::Lazy;
 use sextant_resources::sync::Mutex;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
-use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
+use sextant_values::{Array, Datum, PostgresVersion, SqlResult, SqlType, to_text};
 
 use super::type_facts::{alignment, by_value, operator_oid};
 use super::types::collation_of;
-use super::{Definition, SystemRelation, SystemScanContext, all, char, node_tree, properties, put};
+use super::{
+    Definition, SystemRelation, SystemScanContext, all, all_in, char, later_constraints, node_tree,
+    properties, put,
+};
 
 pub(super) const ALL: &[Definition] = &[
     (
         1259,
         "pg_class",
         "oid oid, relname name, relnamespace oid, reltype oid, reloftype oid, relowner oid, relam oid, relfilenode oid, \
-         reltablespace oid, relpages int4, reltuples float4, relallvisible int4, reltoastrelid oid, relhasindex bool, \
+         reltablespace oid, relpages int4, reltuples float4, relallvisible int4, relallfrozen int4 18.., \
+         reltoastrelid oid, relhasindex bool, \
          relisshared bool, relpersistence char, relkind char, relnatts int2, relchecks int2, relhasrules bool, \
          relhastriggers bool, relhassubclass bool, relrowsecurity bool, relforcerowsecurity bool, relispopulated bool, \
          relreplident char, relispartition bool, relrewrite oid, relfrozenxid xid, relminmxid xid, relacl _aclitem, \
@@ -39,11 +43,12 @@ pub(super) const ALL: &[Definition] = &[
     (
         1249,
         "pg_attribute",
-        "attrelid oid, attname name, atttypid oid, attstattarget int4, attlen int2, attnum int2, attndims int4, \
-         attcacheoff int4, atttypmod int4, attbyval bool, attalign char, attstorage char, attcompression char, \
+        "attrelid oid, attname name, atttypid oid, attstattarget int4 ..15, attlen int2, attnum int2, \
+         attndims int4 ..15, attcacheoff int4 ..17, atttypmod int4, attndims int2 17.., attbyval bool, attalign char, \
+         attstorage char, attcompression char, \
          attnotnull bool, atthasdef bool, atthasmissing bool, attidentity char, attgenerated char, attisdropped bool, \
-         attislocal bool, attinhcount int4, attcollation oid, attacl _aclitem, attoptions _text, attfdwoptions _text, \
-         attmissingval _text",
+         attislocal bool, attinhcount int4 ..15, attinhcount int2 17.., attcollation oid, attstattarget int2 17.., \
+         attacl _aclitem, attoptions _text, attfdwoptions _text, attmissingval _text",
         attributes,
     ),
     (2604, "pg_attrdef", "oid oid, adrelid oid, adnum int2, adbin pg_node_tree", defaults),
@@ -59,9 +64,10 @@ pub(super) const ALL: &[Definition] = &[
     (
         2606,
         "pg_constraint",
-        "oid oid, conname name, connamespace oid, contype char, condeferrable bool, condeferred bool, convalidated bool, \
-         conrelid oid, contypid oid, conindid oid, conparentid oid, confrelid oid, confupdtype char, confdeltype char, \
-         confmatchtype char, conislocal bool, coninhcount int4, connoinherit bool, conkey _int2, confkey _int2, \
+        "oid oid, conname name, connamespace oid, contype char, condeferrable bool, condeferred bool, conenforced bool 18.., \
+         convalidated bool, conrelid oid, contypid oid, conindid oid, conparentid oid, confrelid oid, confupdtype char, confdeltype char, \
+         confmatchtype char, conislocal bool, coninhcount int4 ..15, coninhcount int2 17.., connoinherit bool, \
+         conperiod bool 18.., conkey _int2, confkey _int2, \
          conpfeqop _oid, conppeqop _oid, conffeqop _oid, confdelsetcols _int2, conexclop _oid, conbin pg_node_tree",
         constraints,
     ),
@@ -160,10 +166,10 @@ fn among(relation: &SystemRelation, rows: impl Iterator<Item = CatalogRow>) -> S
 /// Returns the rows of `relation` that describe a system view. They are cached, because system views never change and have more
 /// columns than many user databases.
 fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[Vec<Datum>]>> {
-    /// The cache, keyed by the OIDs of the system relation, the view and the view's schema.
-    type Made = BTreeMap<[u32; 3], Arc<[Vec<Datum>]>>;
+    /// The cache, keyed by the address of the system relation, and the OIDs of the view and its schema.
+    type Made = BTreeMap<(usize, u32, u32), Arc<[Vec<Datum>]>>;
     static MADE: Mutex<Made> = Mutex::new(BTreeMap::new());
-    Ok(match MADE.lock().entry([relation.oid, view.oid, view.namespace]) {
+    Ok(match MADE.lock().entry((std::ptr::from_ref(relation).addr(), view.oid, view.namespace)) {
         Entry::Occupied(known) => known.get().clone(),
         Entry::Vacant(place) => {
             place.insert(among(relation, rows::view_rows(view).into_iter())?.into()).clone()
@@ -334,8 +340,8 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
 }
 
 /// Returns the system relations that `pg_class` lists, which excludes those that only supply the rows of a function.
-pub(super) fn listed() -> impl Iterator<Item = &'static SystemRelation> {
-    all().filter(|system| super::relation_of_function(None, system.name).is_none())
+pub(super) fn listed(version: PostgresVersion) -> impl Iterator<Item = &'static SystemRelation> {
+    all_in(version).filter(|system| super::relation_of_function(None, system.name).is_none())
 }
 
 /// The catalogs whose rows belong to no single database.
@@ -344,6 +350,7 @@ const SHARED_CATALOGS: &str = "pg_auth_members pg_authid pg_database pg_db_role_
 
 /// The columns of catalogs that can be NULL. In PostgreSQL, `ev_action` and `ev_qual` cannot.
 const NULLABLE_COLUMNS: &str = "agginitval aggminitval attacl attfdwoptions attmissingval attoptions \
+    collicurules colllocale daticurules datlocale suborigin \
     collcollate collctype colliculocale collversion conbin conexclop confdelsetcols conffeqop confkey conkey \
     conpfeqop conppeqop datacl datcollversion daticulocale dictinitoption ev_action ev_qual evttags \
     extcondition extconfig fdwacl fdwoptions ftoptions indexprs indpred lanacl lomacl nspacl paracl partexprs \
@@ -355,6 +362,11 @@ const NULLABLE_COLUMNS: &str = "agginitval aggminitval attacl attfdwoptions attm
 
 fn is_listed(list: &str, name: &str) -> bool {
     list.split(' ').any(|one| one == name)
+}
+
+fn is_nullable(system: &SystemRelation, column: &str) -> bool {
+    is_listed(NULLABLE_COLUMNS, column)
+        || column.ends_with("stattarget") && system.statistics_target(-1).is_null()
 }
 
 /// Whether a system relation is shown as a view instead of a table.
@@ -380,22 +392,27 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("relreplident", char("n")),
         ])
     };
-    listed().map(row).collect()
+    listed(relation.version).map(row).collect()
 }
 
 fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     let place = |name: &str| relation.position(name).unwrap_or(0);
-    let (ty, dims, collation) = (place("atttypid"), place("attndims"), place("attcollation"));
+    let (ty, collation) = (place("atttypid"), place("attcollation"));
 
     let (of, number, acl) = (place("attrelid"), place("attnum"), place("attacl"));
     let (modifier, missing) = (place("atttypmod"), place("attmissingval"));
-    let (byval, align, offset) = (place("attbyval"), place("attalign"), place("attcacheoff"));
-    let (name, times, local) = (place("attname"), place("attinhcount"), place("attislocal"));
+    let (byval, align) = (place("attbyval"), place("attalign"));
+    let (name, local, target) = (place("attname"), place("attislocal"), place("attstattarget"));
     for row in &mut rows {
         if let (&Datum::Oid(oid), &Datum::Int2(n)) = (&row[of], &row[number]) {
             row[acl] = seen.acl(ObjectAddress::Relation(oid, i32::from(n)));
-            (row[times], row[offset]) = (Datum::Int4(0), Datum::Int4(-1));
+            put(relation, row, "attinhcount", Datum::Int4(0));
+            put(relation, row, "attcacheoff", Datum::Int4(-1));
+            if relation.version >= PostgresVersion::V17 {
+                row[target] = Datum::Null;
+            }
+            later_constraints::complete_attribute(relation, row, seen, (oid, n as usize))?;
             properties::complete_attribute(relation, row, &seen.view, (oid, n as usize));
             let column =
                 seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
@@ -410,14 +427,15 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 let parents = seen.view.parents_of(table);
                 let from = parents.iter().filter(|parent| parent.column_position(name).is_some()).count();
                 let is_local = seen.view.is_local_column(table, name);
-                (row[times], row[local]) = (Datum::Int4(from as i32), Datum::Bool(is_local));
+                row[local] = Datum::Bool(is_local);
+                put(relation, row, "attinhcount", Datum::Int4(from as i32));
             }
         }
         let (Datum::Oid(oid), Datum::Int4(typmod)) = (&row[ty], &row[modifier]) else { continue };
         let type_oid = *oid;
         let of =
             SqlType::from_stored_oid(type_oid).map(|of| from_stored_type(SqlType { typmod: *typmod, ..of }));
-        row[dims] = Datum::Int4(i32::from(of.is_some_and(SqlType::is_array)));
+        put(relation, row, "attndims", Datum::Int4(i32::from(of.is_some_and(SqlType::is_array))));
         let of_values = seen.view.user_value_type(type_oid).or(of);
         if let Some(laid_out) = of_values {
             (row[byval], row[align]) = (by_value(laid_out), alignment(laid_out));
@@ -451,9 +469,9 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 ("attcacheoff", Datum::Int4(-1)),
                 ("attbyval", by_value(ty)),
                 ("attalign", alignment(ty)),
-                ("attcollation", collation_of(ty)),
+                ("attcollation", key_collation(seen, of, n).unwrap_or_else(|| collation_of(ty))),
                 ("attstorage", char(rows::toast_strategy(ty))),
-                ("attstattarget", Datum::Int4(-1)),
+                ("attstattarget", relation.statistics_target(-1)),
                 ("attislocal", Datum::Bool(true)),
             ]);
             properties::complete_attribute(relation, &mut row, &seen.view, (of.oid(), n + 1));
@@ -464,14 +482,22 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
     Ok(rows)
 }
 
+/// Returns the collation of the zero-based key column `n` of an index, as `pg_index` and `pg_attribute` show it.
+fn key_collation(seen: &SystemScanContext<'_>, of: &Relation, n: usize) -> Option<Datum> {
+    let Relation::Index(index) = of else { return None };
+    let stored = *index.declared_column_order().get(n)?;
+    let explicit = seen.view.index_definition_clauses(index.oid).for_key_column(stored).collation_oid;
+    Some(explicit.map_or_else(|| collation_of(index.columns[stored].ty), Datum::Oid))
+}
+
 fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     let mut rows = Vec::new();
-    for system in listed() {
+    for system in listed(relation.version) {
         rows.extend(system.columns.iter().enumerate().map(|(n, (name, ty))| {
             relation.row(&[
                 ("attrelid", Datum::Oid(system.oid)),
                 ("attname", Datum::text(*name)),
-                ("attnotnull", Datum::Bool(!is_view(system) && !is_listed(NULLABLE_COLUMNS, name))),
+                ("attnotnull", Datum::Bool(!is_view(system) && !is_nullable(system, name))),
                 ("atttypid", Datum::Oid(ty.oid)),
                 ("atttypmod", Datum::Int4(-1)),
                 ("attlen", Datum::Int2(ty.len())),
@@ -481,7 +507,7 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
                 ("attalign", alignment(*ty)),
                 ("attcollation", collation_of(*ty)),
                 ("attstorage", char(rows::toast_strategy(*ty))),
-                ("attstattarget", Datum::Int4(-1)),
+                ("attstattarget", relation.statistics_target(-1)),
                 ("attislocal", Datum::Bool(true)),
             ])
         }));
@@ -534,6 +560,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
     let (kind, expression, on) = (place("contype"), place("conbin"), place("conrelid"));
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
+        later_constraints::complete_constraint(relation, row, &seen.view, oid);
         if row[kind].as_str() == Some("f") {
             // For a foreign key, the stored `conbin` holds the columns that ON DELETE sets.
             if let Some(set) = std::mem::replace(&mut row[expression], Datum::Null).as_str() {
@@ -598,6 +625,7 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             put(relation, row, "conkey", Datum::array(Array::from_items(SqlType::INT2, numbers)));
         }
     }
+    rows.extend(later_constraints::not_null_rows(relation, seen));
     Ok(with_shown_oids(relation, rows, &["oid", "conparentid"]))
 }
 
@@ -672,6 +700,10 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             Datum::Bool(seen.view.replica_identity_index(index.table) == Some(oid)),
         );
         put(relation, row, "indisexclusion", Datum::Bool(index.exclusion.is_some()));
+        if let Some(key) = index.temporal_key() {
+            put(relation, row, "indisunique", Datum::Bool(true));
+            put(relation, row, "indisprimary", Datum::Bool(key == sextant_catalog::TemporalKey::Primary));
+        }
         if seen.reads("indclass") {
             put(relation, row, "indclass", vector(SqlType::OID, &|n| Datum::Oid(class(n))));
         }

@@ -23,7 +23,8 @@ pub(super) const ALL: &[Definition] = &[
         "pg_replication_slots",
         "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, active bool, active_pid int4, \
          xmin xid, catalog_xmin xid, restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, \
-         two_phase bool",
+         two_phase bool, two_phase_at pg_lsn 18.., inactive_since timestamptz 17.., conflicting bool 17.., \
+         invalidation_reason text 17.., failover bool 17.., synced bool 17..",
         slots,
     ),
     (
@@ -145,6 +146,7 @@ fn slots(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
             ("restart_lsn", restart.map_or(Datum::Null, lsn)),
             ("confirmed_flush_lsn", lsn(slot.confirmed)),
             ("wal_status", Datum::text(if slot.is_lost { "lost" } else { "reserved" })),
+            ("invalidation_reason", if slot.is_lost { Datum::text("wal_removed") } else { Datum::Null }),
             ("safe_wal_size", room.map_or(Datum::Null, Datum::Int8)),
         ])
     };

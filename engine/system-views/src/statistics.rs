@@ -14,8 +14,8 @@ pub(super) const ALL: &[Definition] = &[
     (
         PG_STATISTIC_EXT,
         "pg_statistic_ext",
-        "oid oid, stxrelid oid, stxname name, stxnamespace oid, stxowner oid, stxstattarget int4, stxkeys int2vector, \
-         stxkind _char, stxexprs pg_node_tree",
+        "oid oid, stxrelid oid, stxname name, stxnamespace oid, stxowner oid, stxstattarget int4 ..15, stxkeys int2vector, \
+         stxstattarget int2 17.., stxkind _char, stxexprs pg_node_tree",
         extended,
     ),
     (
@@ -40,7 +40,8 @@ pub(super) const ALL: &[Definition] = &[
         "pg_stats",
         "schemaname name, tablename name, attname name, inherited bool, null_frac float4, avg_width int4, n_distinct float4, \
          most_common_vals _text, most_common_freqs _float4, histogram_bounds _text, correlation float4, \
-         most_common_elems _text, most_common_elem_freqs _float4, elem_count_histogram _float4",
+         most_common_elems _text, most_common_elem_freqs _float4, elem_count_histogram _float4, \
+         range_length_histogram _text 17.., range_empty_frac float4 17.., range_bounds_histogram _text 17..",
         columns,
     ),
     (
@@ -66,7 +67,10 @@ fn extended(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("stxname", Datum::text(of.name.as_str())),
             ("stxnamespace", Datum::Oid(of.namespace_oid)),
             ("stxowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Relation(of.table.oid, 0)))),
-            ("stxstattarget", Datum::Int4(seen.view.extended_statistics_target(of.table.oid, of.oid))),
+            (
+                "stxstattarget",
+                relation.statistics_target(seen.view.extended_statistics_target(of.table.oid, of.oid)),
+            ),
             ("stxkeys", keys),
             ("stxkind", Datum::array(Array::from_items(SqlType::CHAR, kinds))),
             ("stxexprs", expressions.unwrap_or_default()),
@@ -99,7 +103,7 @@ fn readable(
     };
     let mut rows = Vec::new();
     for (table, known) in tables.filter(|(table, _)| seen.view.row_security_applies(table, role).is_none()) {
-        for of in &known.columns {
+        for of in known.columns.iter().filter(|of| !seen.view.is_virtual_column(table, of.column)) {
             if may_read(table.oid, of.column) && table.column_statistics(of.column).is_some() {
                 rows.push(row(table, of));
             }

@@ -13,27 +13,35 @@ pub(super) const ALL: &[Definition] = &[
         6100,
         "pg_subscription",
         "oid oid, subdbid oid, subskiplsn pg_lsn, subname name, subowner oid, subenabled bool, subbinary bool, \
-         substream bool, subtwophasestate char, subdisableonerr bool, subconninfo text, subslotname name, \
-         subsynccommit text, subpublications _text",
+         substream bool ..15, substream char 17.., subtwophasestate char, subdisableonerr bool, \
+         subpasswordrequired bool 17.., subrunasowner bool 17.., subfailover bool 17.., subconninfo text, \
+         subslotname name, subsynccommit text, subpublications _text, suborigin text 17..",
         definitions,
     ),
     (6102, "pg_subscription_rel", "srsubid oid, srrelid oid, srsubstate char, srsublsn pg_lsn", tables),
     (
         12_244,
         "pg_stat_subscription",
-        "subid oid, subname name, pid int4, relid oid, received_lsn pg_lsn, last_msg_send_time timestamptz, \
+        "subid oid, subname name, worker_type text 17.., pid int4, leader_pid int4 17.., relid oid, received_lsn pg_lsn, \
+         last_msg_send_time timestamptz, \
          last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time timestamptz",
         workers,
     ),
     (
         12_336,
         "pg_stat_subscription_stats",
-        "subid oid, subname name, apply_error_count int8, sync_error_count int8, stats_reset timestamptz",
-        |_, seen| {
+        "subid oid, subname name, apply_error_count int8, sync_error_count int8, confl_insert_exists int8 18.., \
+         confl_update_origin_differs int8 18.., confl_update_exists int8 18.., confl_update_missing int8 18.., \
+         confl_delete_origin_differs int8 18.., confl_delete_missing int8 18.., \
+         confl_multiple_unique_conflicts int8 18.., stats_reset timestamptz",
+        |relation, seen| {
             let row = |(one, status): (Subscription, SubscriptionStatus)| {
                 let [apply, copy] =
                     [status.apply_errors, status.copy_errors].map(|count| Datum::Int8(count.cast_signed()));
-                vec![Datum::Oid(one.oid), Datum::text(one.name), apply, copy, Datum::Null]
+                super::statistics::null_padded_row(
+                    relation,
+                    vec![Datum::Oid(one.oid), Datum::text(one.name), apply, copy],
+                )
             };
             Ok(with_status(seen)?.into_iter().map(row).collect())
         },
@@ -77,7 +85,16 @@ fn definitions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             ("subowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Subscription(one.oid)))),
             ("subenabled", Datum::Bool(one.is_enabled)),
             ("subbinary", Datum::Bool(one.is_binary)),
-            ("substream", Datum::Bool(one.is_streaming)),
+            (
+                "substream",
+                match relation.version {
+                    sextant_values::PostgresVersion::V15 => Datum::Bool(one.is_streaming),
+                    _ => char(if one.is_streaming { "t" } else { "f" }),
+                },
+            ),
+            ("subpasswordrequired", Datum::Bool(true)),
+            ("subrunasowner", Datum::Bool(true)),
+            ("suborigin", Datum::text("any")),
             ("subtwophasestate", char("d")),
             ("subdisableonerr", Datum::Bool(one.disables_on_error)),
             ("subconninfo", if is_superuser { Datum::text(one.connection) } else { Datum::Null }),
@@ -119,6 +136,13 @@ fn workers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                 ("subid", Datum::Oid(one.oid)),
                 ("subname", name),
                 ("pid", pid.map_or(Datum::Null, Datum::Int4)),
+                ("leader_pid", Datum::Null),
+                (
+                    "worker_type",
+                    pid.map_or(Datum::Null, |_| {
+                        Datum::text(if table.is_null() { "apply" } else { "table synchronization" })
+                    }),
+                ),
                 ("relid", table),
             ];
             relation.row(&[&own, more].concat())

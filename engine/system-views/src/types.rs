@@ -4,6 +4,7 @@ use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{AccessMethod, ObjectAddress, OperatorClass, PG_CATALOG, Relation, is_name_type, rows};
 use sextant_functions::procedures::Direction;
 use sextant_functions::{binder_of, procedures};
+use sextant_values::collation::BUILTIN_PROVIDER_VERSION;
 use sextant_values::collation::{C_COLLATION, DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCategory};
@@ -49,7 +50,8 @@ pub(super) const ALL: &[Definition] = &[
         3456,
         "pg_collation",
         "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, collisdeterministic bool, \
-         collencoding int4, collcollate text, collctype text, colliculocale text, collversion text",
+         collencoding int4, collcollate text, collctype text, colliculocale text ..15, colllocale text 17.., \
+         collicurules text 17.., collversion text",
         collations,
     ),
 ];
@@ -152,6 +154,7 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         Relation::Table(table) => table.namespace != PG_CATALOG,
         other => matches!(other, Relation::View(_)),
     });
+    let listed = || listed(relation.version);
     let system = seen.select(listed, |oid| listed().find(|system| system.oid == oid));
     let system = system.map(|system| (system.oid, (PG_CATALOG, system.name)));
     for (oid, (namespace, name)) in stored.map(|of| (of.oid(), of.name())).chain(system) {
@@ -255,6 +258,10 @@ fn collations(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
         };
         known::all().map(row).collect()
     });
+    let is_later = |oid| known::by_oid(oid).is_some_and(|found| !seen.view.follows(found.first_version()));
+    if !seen.view.follows(sextant_values::PostgresVersion::LATEST) {
+        rows.retain(|row| !matches!(row[0], Datum::Oid(oid @ ..known::FIRST_ICU) if is_later(oid)));
+    }
     rows.extend(seen.select(|| seen.view.collations(), |oid| seen.view.user_collation(oid)).map(|made| {
         let (name, owner) = (
             (made.oid, made.namespace_oid, made.name.as_str()),
@@ -280,9 +287,16 @@ fn collation_row(
 ) -> Vec<Datum> {
     let text = |text: Option<&str>| text.map_or(Datum::Null, Datum::text);
     let is_default = oid == DEFAULT_COLLATION;
+    let builtin = match (oid, locale, version) {
+        (known::PG_UNICODE_FAST, ..) => Some("PG_UNICODE_FAST"),
+        (known::PG_C_UTF8, ..) | (_, None, Some(BUILTIN_PROVIDER_VERSION)) => Some("C.UTF-8"),
+        _ => None,
+    };
+    let (locale, version) = (locale.or(builtin), version.or(builtin.and(Some(BUILTIN_PROVIDER_VERSION))));
     let by_bytes = (locale.is_none() && !is_default).then_some(if name == "POSIX" { "POSIX" } else { "C" });
     let provider = match locale {
         _ if is_default => "d",
+        Some(_) if builtin.is_some() => "b",
         Some(_) => "i",
         None => "c",
     };
@@ -293,10 +307,11 @@ fn collation_row(
         ("collowner", Datum::Oid(owner)),
         ("collprovider", char(provider)),
         ("collisdeterministic", Datum::Bool(deterministic)),
-        ("collencoding", Datum::Int4(if matches!(oid, 952 | 953) { 6 } else { -1 })),
+        ("collencoding", Datum::Int4(if matches!(oid, 952 | 953) || builtin.is_some() { 6 } else { -1 })),
         ("collcollate", text(by_bytes)),
         ("collctype", text(by_bytes)),
         ("colliculocale", text(locale)),
+        ("colllocale", text(locale)),
         ("collversion", text(version)),
     ])
 }

@@ -67,14 +67,23 @@ macro_rules! constrained {
     };
 }
 
-/// The NOT NULL columns `col` of tables, which the standard lists as check constraints. The row starts with the constraint's name.
+/// Tests whether the session reports a version that has no NOT NULL constraints of tables in `pg_constraint`.
+macro_rules! is_before_version_18 {
+    () => {
+        "current_setting('server_version_num')::int4 < 180000"
+    };
+}
+
+/// The NOT NULL columns `col` of tables before version 18, which the standard lists as check constraints. The row starts with the
+/// constraint's name.
 macro_rules! not_null_constraints {
     ($($columns:expr),+; $($filter:expr),+) => {
         concat!(
             "SELECT current_database(), home.nspname, format('%s_%s_%s_not_null', home.oid, rel.oid, col.attnum)::name, ",
             $($columns,)+ " FROM pg_attribute col JOIN pg_class rel ON rel.oid = col.attrelid",
             schema_of!("rel.relnamespace" as "home"),
-            "WHERE rel.relkind IN ('p', 'r') AND col.attnum > 0 AND col.attnotnull AND NOT col.attisdropped AND ", $($filter,)+
+            "WHERE rel.relkind IN ('p', 'r') AND col.attnum > 0 AND col.attnotnull AND NOT col.attisdropped AND ",
+            is_before_version_18!(), " AND ", $($filter,)+
         )
     };
 }
@@ -190,13 +199,13 @@ pub const ALL: &[SystemView] = &[
     )),
     (13_255, STANDARD, "table_constraints", concat!(
         "SELECT ", constraint_name!(), ", ", table_name!(), ", ",
-        spelled!("con.contype"; "p" => "PRIMARY KEY", "u" => "UNIQUE", "f" => "FOREIGN KEY", "c" => "CHECK"),
+        spelled!("con.contype"; "p" => "PRIMARY KEY", "u" => "UNIQUE", "f" => "FOREIGN KEY", "c" => "CHECK", "n" => "CHECK"),
         "::varchar AS constraint_type, ",
         yes_or_no!("con.condeferrable"), " AS is_deferrable, ",
-        yes_or_no!("con.condeferred"), " AS initially_deferred, 'YES'::varchar(3) AS enforced, ",
+        yes_or_no!("con.condeferred"), " AS initially_deferred, ", yes_or_no!("con.conenforced"), " AS enforced, ",
         spelled!("con.contype"; "u" => "YES"), "::varchar(3) AS nulls_distinct FROM pg_constraint con",
         constrained!("con.conrelid"),
-        "WHERE con.contype IN ('c', 'f', 'p', 'u') AND ", is_reachable!("rel"), " AND ", may_use!("rel" beyond_select),
+        "WHERE con.contype IN ('c', 'f', 'n', 'p', 'u') AND ", is_reachable!("rel"), " AND ", may_use!("rel" beyond_select),
         " UNION ALL ",
         not_null_constraints!(
             "current_database(), home.nspname, rel.relname, 'CHECK', 'NO', 'NO', 'YES', NULL";
@@ -215,7 +224,7 @@ pub const ALL: &[SystemView] = &[
     )),
     (13_265, STANDARD, "constraint_column_usage", concat!(
         "SELECT ", table_name!(), ", col.attname AS column_name, ", constraint_name!(),
-        " FROM (SELECT conname, connamespace, conrelid, unnest(conkey) FROM pg_constraint WHERE contype IN ('c', 'p', 'u') \
+        " FROM (SELECT conname, connamespace, conrelid, unnest(conkey) FROM pg_constraint WHERE contype IN ('c', 'n', 'p', 'u') \
          UNION ALL SELECT conname, connamespace, confrelid, unnest(confkey) FROM pg_constraint WHERE contype = 'f') \
          AS con (conname, connamespace, relid, attnum)",
         constrained!("con.relid"),
@@ -233,11 +242,14 @@ pub const ALL: &[SystemView] = &[
         "WHERE con.contype = 'f' AND ", may_use!("rel" beyond_select),
     )),
     (13_275, STANDARD, "check_constraints", concat!(
-        "SELECT ", constraint_name!(), ", substr(pg_get_constraintdef(con.oid), 1 + length('CHECK '))::varchar AS check_clause \
+        "SELECT ", constraint_name!(), ", (CASE WHEN con.contype = 'n' THEN format('%s IS NOT NULL', coalesce(\
+         (SELECT col.attname FROM pg_attribute col WHERE col.attrelid = con.conrelid AND col.attnum = con.conkey[1]), 'VALUE')) \
+         WHEN current_setting('server_version_num')::int4 >= 170000 THEN pg_get_expr(con.conbin, con.conrelid) \
+         ELSE substr(pg_get_constraintdef(con.oid), 1 + length('CHECK ')) END)::varchar AS check_clause \
          FROM pg_constraint con",
         schema_of!("con.connamespace" as "con_home"),
         "LEFT JOIN pg_class rel ON rel.oid = con.conrelid LEFT JOIN pg_type dom ON dom.oid = con.contypid \
-         WHERE con.contype = 'c' AND pg_has_role(coalesce(dom.typowner, rel.relowner), 'USAGE') UNION ALL ",
+         WHERE con.contype IN ('c', 'n') AND pg_has_role(coalesce(dom.typowner, rel.relowner), 'USAGE') UNION ALL ",
         not_null_constraints!("format('%s IS NOT NULL', col.attname)"; owns!("rel")),
     )),
     (13_280, STANDARD, "sequences", concat!(

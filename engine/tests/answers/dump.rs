@@ -8,9 +8,10 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use libtest_mimic::Failed;
+use sextant_testkit::postgres::programs_of_18;
 use sextant_testkit::require_tool;
 
-use crate::file::{Answer, Case};
+use crate::file::{Answer, Case, needs_version_18};
 use crate::session::Session;
 
 const ORIGINAL: &str = "postgres";
@@ -36,7 +37,11 @@ static TOOLS: LazyLock<Option<(PathBuf, PathBuf)>> =
 
 /// Returns the differences between the database at `address` and its restored dump, which are empty if there are none.
 pub(crate) fn differences(address: SocketAddr, name: &str, cases: &[Case]) -> Result<String, Failed> {
-    let Some((pg_dump, psql)) = &*TOOLS else { return Ok(String::new()) };
+    let tools = match needs_version_18(cases) {
+        true => programs_of_18().map(|folder| (folder.join("pg_dump"), folder.join("psql"))),
+        false => TOOLS.clone(),
+    };
+    let Some((pg_dump, psql)) = &tools else { return Ok(String::new()) };
     let name = name.replace('/', "-");
     let temporary = tempfile::tempdir()?;
     let folder = std::env::var_os("SEXTANT_DUMPS").map_or_else(|| temporary.path().to_owned(), PathBuf::from);

@@ -122,6 +122,31 @@ pub(crate) fn read(path: &Path) -> Vec<Case> {
     text.split("\n\n").filter(|paragraph| !paragraph.trim().is_empty()).map(case).collect()
 }
 
+/// The statements that raise a volume and the session to version 18, with their tags.
+pub(crate) const RAISE_TO_18: [(&str, &str); 2] = [
+    ("do $$ begin perform sextant_set_postgres_version(18); end $$;\n", "DO"),
+    ("set sextant.postgres_version = 18;\n", "SET"),
+];
+
+/// Reads a file, and begins with [`RAISE_TO_18`] if its name ends in `_v18`.
+pub(crate) fn read_for_sextant(path: &Path) -> Vec<Case> {
+    let mut cases = read(path);
+    if path.to_string_lossy().ends_with("_v18.sql") {
+        let comment = cases[0].comment.clone();
+        let case = |(sql, tag): (&str, &str)| {
+            let answer = Answer { rows: vec![tag.to_owned()], ..Answer::default() };
+            Case { comment: comment.clone(), sql: sql.to_owned(), answer, is_partitioned: false }
+        };
+        cases.splice(..0, RAISE_TO_18.map(case));
+    }
+    cases
+}
+
+/// Whether the cases run on a volume of version 18.
+pub(crate) fn needs_version_18(cases: &[Case]) -> bool {
+    cases.first().is_some_and(|case| case.sql == RAISE_TO_18[0].0)
+}
+
 pub(crate) fn write(path: &Path, cases: &[Case]) {
     let paragraph = |Case { comment, is_partitioned, sql, answer }: &Case| {
         format!("{comment}{}{sql}{answer}", if *is_partitioned { PARTITIONED } else { "" })

@@ -9,10 +9,12 @@
 //! cargo test -p sextant-engine --test answers joins
 //! ```
 //!
-//! Files whose names end in `_pg18` test later features. They are recorded with the programs in the folder `$POSTGRES_18`.
+//! Files whose names end in `_pg18` or `_v18` are recorded with PostgreSQL 18's programs in the folder `$PG18_BIN`. The first kind
+//! tests additions on a volume of version 15, and the second runs on a volume of version 18.
 //!
 //! | module | job |
 //! | --- | --- |
+//! | [`calls`] | calls every built-in function with extreme arguments, and compares with a running PostgreSQL |
 //! | [`crossing`] | runs the files and the generators under conditions such as a restart or a replica |
 //! | [`dump`] | dumps and restores a database, and compares the copies |
 //! | [`file`] | the format of the files |
@@ -23,6 +25,7 @@
 //! | [`session`] | a client for both servers |
 //! | [`tenants`] | generates policies and views, and checks that a role learns nothing about hidden rows |
 
+mod calls;
 mod crossing;
 mod dump;
 mod file;
@@ -81,9 +84,10 @@ fn main() {
         Trial::test("generated_routines", generator::compare_with_postgres),
         Trial::test("generated_tenants", tenants::check_non_interference),
     ];
+    trials.extend(calls::trials());
     trials.extend(crossing::trials(files.iter().map(|path| (name(path), path.clone())).collect()));
     for path in &files {
-        let cases = file::read(path);
+        let cases = file::read_for_sextant(path);
         for mode in Mode::ALL
             .into_iter()
             .filter(|mode| mode.applies_to(&cases) && mode.tier(&cases) <= Tier::current())

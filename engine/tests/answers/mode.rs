@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 
 use sextant_testkit::Tier;
 
-use crate::file::{Answer, Case};
+use crate::file::{Answer, Case, needs_version_18};
 use crate::partitioned;
 use crate::session::Session;
 
@@ -70,6 +70,7 @@ impl Mode {
             && match self {
                 Mode::Partitioned => cases.iter().any(|case| case.is_partitioned),
                 Mode::Dumped => cases.iter().any(|case| case.sql.to_lowercase().contains("create ")),
+                Mode::Migrated if needs_version_18(cases) => false,
                 Mode::Migrated => cases
                     .iter()
                     .map(|case| case.sql.to_lowercase())
@@ -84,6 +85,8 @@ impl Mode {
         let is_about_dumps = cases.iter().any(|case| case.comment.contains(DUMPED_IN_CI));
         match self {
             Mode::Plain | Mode::Reloaded | Mode::Forced => Tier::Quick,
+            // Only the long tier installs PostgreSQL 18's programs.
+            Mode::Dumped if needs_version_18(cases) => Tier::Long,
             // A dump is slow, and shows little if the file creates few objects.
             Mode::Dumped if creates.count() < 12 && !is_about_dumps => Tier::Long,
             _ => Tier::Ci,

@@ -1,9 +1,9 @@
-//! Records the answers of a temporary PostgreSQL 15, which also decides which tables can be partitioned without changing an answer.
+//! Records the answers of a temporary PostgreSQL, which also decides which tables can be partitioned without changing an answer.
 
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 
-use sextant_testkit::postgres::PostgresServer;
+use sextant_testkit::postgres::{PostgresServer, programs_of_18};
 
 use crate::file::{self, Answer, Case, Sender};
 use crate::mode::Mode;
@@ -13,9 +13,9 @@ use crate::session::Session;
 pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {
     let settings = ["timezone=UTC", "jit=off", "autovacuum=off", "wal_level=logical"];
     for path in files {
-        let server = match path.to_string_lossy().ends_with("_pg18.sql") {
+        let server = match ["_pg18.sql", "_v18.sql"].iter().any(|end| path.to_string_lossy().ends_with(end)) {
             true => PostgresServer::start(
-                std::env::var_os("POSTGRES_18").expect("$POSTGRES_18 is set").into(),
+                programs_of_18().expect("PostgreSQL 18 is installed"),
                 "postgres",
                 &settings,
             ),

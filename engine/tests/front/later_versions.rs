@@ -1,4 +1,4 @@
-//! Tests the session features of PostgreSQL 17: `transaction_timeout`, and reporting that version.
+//! Tests the version of a volume and of a session, and `transaction_timeout`.
 
 use crate::front::copy::{rows, session};
 use crate::front::raw::{Raw, query};
@@ -47,4 +47,41 @@ async fn a_setting_makes_new_sessions_report_version_17() {
     let later = "select d.datlocale, daticurules, dathasloginevt from pg_database d limit 1";
     assert_eq!(rows(&mut new, later).await, "\\N\t\\N\tf\n");
     assert_eq!(old.ask(&query(later)).await.1[0].field('C').as_deref(), Some("42703"));
+}
+
+async fn sqlstate(raw: &mut Raw, sql: &str) -> Option<String> {
+    raw.ask(&query(sql)).await.1.iter().find(|message| message.tag == 'E').and_then(|error| error.field('C'))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn raising_a_volume_names_its_not_null_constraints_and_keeps_its_views() {
+    let objects =
+        "create table t (id int primary key, note text not null); create view catalog as table pg_constraint";
+    let (front, mut old) = session(objects).await;
+    let names = "select conname from pg_constraint where conrelid = 't'::regclass order by 1";
+    assert_eq!(sqlstate(&mut old, "begin; select sextant_set_postgres_version(18); rollback").await, None);
+    assert_eq!(rows(&mut old, "select sextant_postgres_version()").await, "15\n");
+    assert_eq!(sqlstate(&mut old, "select sextant_set_postgres_version(16)").await.as_deref(), Some("22023"));
+    assert_eq!(sqlstate(&mut old, "select sextant_set_postgres_version(18)").await, None);
+    assert_eq!(sqlstate(&mut old, "select sextant_set_postgres_version(17)").await.as_deref(), Some("55000"));
+
+    let (mut new, startup) = Raw::session(front.addr, &[]).await;
+    for parameter in ["server_version\x0018.", "search_path\0"] {
+        assert!(startup.iter().any(|message| message.tag == 'S' && message.text().starts_with(parameter)));
+    }
+    assert_eq!(rows(&mut new, names).await, "t_id_not_null\nt_note_not_null\nt_pkey\n");
+    assert_eq!(rows(&mut old, names).await, "t_pkey\n");
+    assert_eq!(sqlstate(&mut new, "select conenforced from catalog").await.as_deref(), Some("42703"));
+    assert_eq!(sqlstate(&mut new, "select conenforced from pg_constraint").await, None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_that_reports_15_follows_the_rules_of_its_volume() {
+    let roles = "select sextant_set_postgres_version(18); create role clerk; create role manager createrole";
+    let (front, _) = session(roles).await;
+    let (mut raw, _) = Raw::session(front.addr, &[("sextant.postgres_version", "15")]).await;
+    assert_eq!(rows(&mut raw, "select left(version(), 13)").await, "PostgreSQL 15\n");
+    assert_eq!(sqlstate(&mut raw, "set role manager").await, None);
+    assert_eq!(sqlstate(&mut raw, "drop role clerk").await.as_deref(), Some("42501"));
+    assert_eq!(sqlstate(&mut raw, "select sextant_set_postgres_version(18)").await.as_deref(), Some("42501"));
 }

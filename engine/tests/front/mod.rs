@@ -21,6 +21,7 @@ mod monitoring;
 mod nesting;
 mod online_rewrite;
 mod outcomes;
+mod panics;
 mod protocol;
 mod purge_holders;
 mod raw;

@@ -177,6 +177,9 @@ pub fn cast(
         (Datum::Array(array), _) if !to.is_string() => return elements(array, from, to, explicit, f),
         (Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_), _) if !to.is_string() => {
             let n = value.as_i64().unwrap_or_default();
+            if n < 0 && from.oid == oids::INT8 && to.is_oid() {
+                return Err(SqlError::out_of_range("OID"));
+            }
             from_integer(n, to)?
         }
         (Datum::Float4(_) | Datum::Float8(_), _) if !to.is_string() => from_float(value, to)?,

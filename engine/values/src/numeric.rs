@@ -232,6 +232,9 @@ impl Numeric {
         if bare.eq_ignore_ascii_case("inf") || bare.eq_ignore_ascii_case("infinity") {
             return Ok(Numeric::infinite(t.starts_with('-')));
         }
+        if let Some(plain) = crate::number_syntax::to_plain_decimal(t) {
+            return Numeric::parse(&plain);
+        }
         let (mantissa, exponent) = match t.find(['e', 'E']) {
             Some(at) => (&t[..at], t[at + 1..].parse::<i32>().map_err(|_| bad())?),
             None => (t, 0),
@@ -328,7 +331,7 @@ impl Numeric {
     }
 
     fn rescaled(&self, digits: i32, rounding: Rounding) -> Numeric {
-        let digits = digits.clamp(-(MAX_WHOLE_DIGITS as i32), MAX_SCALE as i32);
+        let digits = digits.clamp(-(MAX_WHOLE_DIGITS as i32) - 1, MAX_SCALE as i32);
         if let Some(small) = self.small().and_then(|small| small.rescaled(digits, rounding)) {
             return Numeric::from_small(small);
         }
@@ -460,13 +463,15 @@ impl Numeric {
     }
 
     #[inline]
-    fn checked(self) -> SqlResult<Numeric> {
+    pub(crate) fn checked(self) -> SqlResult<Numeric> {
         if u64::from(self.scale()) > MAX_SCALE {
-            return Ok(self.round(MAX_SCALE as i32));
+            return self.round(MAX_SCALE as i32).checked();
         }
-        // Approximate the digit limit at 3.33 bits per digit, which is cheap and slightly generous.
+        // A digit takes more than 3.32 bits, so only a number near the limit needs the exact comparison.
+        let digits = MAX_WHOLE_DIGITS + u64::from(self.scale());
         if let Repr::Big { unscaled, .. } = &self.0
-            && unscaled.bits() > (MAX_WHOLE_DIGITS + MAX_SCALE) * 10 / 3
+            && unscaled.bits() > digits * 332 / 100
+            && unscaled.magnitude() >= pow10(digits as u32).magnitude()
         {
             return Err(overflow());
         }
@@ -486,7 +491,7 @@ impl Numeric {
         if self.is_infinite() {
             return Ok(Numeric::infinite(self.is_negative() != other.is_negative()));
         }
-        Ok(self.quotient(other, self.quotient_scale(other), Rounding::HalfAwayFromZero))
+        self.quotient(other, self.quotient_scale(other), Rounding::HalfAwayFromZero).checked()
     }
 
     /// Divides finite numbers. `other` must not be zero.

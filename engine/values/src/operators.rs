@@ -56,8 +56,8 @@ macro_rules! integer_operator {
     };
 }
 
-integer_operator!(ADD, "+", checked_add, +, |a: &Numeric, b: &Numeric| SqlResult::Ok(a.add(b)), |_, _| true);
-integer_operator!(SUB, "-", checked_sub, -, |a: &Numeric, b: &Numeric| SqlResult::Ok(a.sub(b)), |_, _| true);
+integer_operator!(ADD, "+", checked_add, +, |a: &Numeric, b: &Numeric| a.add(b).checked(), |_, _| true);
+integer_operator!(SUB, "-", checked_sub, -, |a: &Numeric, b: &Numeric| a.sub(b).checked(), |_, _| true);
 integer_operator!(MUL, "*", checked_mul, *, |a: &Numeric, b: &Numeric| a.mul(b), |a, b| a == 0.0 || b == 0.0);
 
 /// The division operator, `/`.

@@ -383,7 +383,11 @@ fn parse_integer<T: TryFrom<i64>>(text: &str, type_name: &str) -> SqlResult<T> {
             format!("value \"{text}\" is out of range for type {type_name}"),
         )
     };
-    match text.parse::<i64>().or_else(|_| text.trim().parse::<i64>()) {
+    let in_other_form = |_| {
+        let plain = crate::number_syntax::to_plain_decimal(text.trim());
+        plain.as_deref().unwrap_or(text.trim()).parse::<i64>()
+    };
+    match text.parse::<i64>().or_else(in_other_form) {
         Ok(n) => T::try_from(n).map_err(|_| too_big()),
         Err(e) => match e.kind() {
             std::num::IntErrorKind::PosOverflow | std::num::IntErrorKind::NegOverflow => Err(too_big()),

@@ -13,6 +13,15 @@ use tokio::net::TcpSocket;
 
 use crate::{require_tool, skip, wait_gone, wait_until};
 
+/// Returns the folder of PostgreSQL 18's programs, which `PG18_BIN` names. Without one, this calls [`skip`].
+pub fn programs_of_18() -> Option<PathBuf> {
+    let folder = std::env::var_os("PG18_BIN").map(PathBuf::from);
+    if folder.is_none() {
+        skip("PG18_BIN does not name the folder of PostgreSQL 18's programs");
+    }
+    folder
+}
+
 /// A running server, which is stopped when the value is dropped. It listens on loopback and on a Unix socket,
 /// and asks for no password.
 pub struct PostgresServer {

@@ -65,9 +65,15 @@ pub fn installed(name: &str) -> bool {
 }
 
 /// Builds a command for a program. Its PATH leads to the same tools and the same `sextant` as the test uses.
+///
+/// Those tools are PostgreSQL 15's, whose `pg_dump` refuses a later server. New volumes therefore get version 15, unless a flag or the
+/// test's own environment chooses another.
 pub fn tool_command(name: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(find_tool(&name).unwrap_or_else(|| name.as_ref().into()));
     command.env("PATH", env::join_paths(folders()).expect("no folder has a colon in its name"));
+    if env::var_os("SEXTANT_POSTGRES_VERSION").is_none() {
+        command.env("SEXTANT_POSTGRES_VERSION", "15");
+    }
     command
 }
 

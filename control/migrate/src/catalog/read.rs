@@ -15,8 +15,13 @@ use crate::server::Server;
 const FIRST_LABEL: usize = 6;
 const FIRST_USER_OID: u32 = 16384;
 
-/// Printing a definition locks its relations. Sextant shows the privilege MAINTAIN only as version 17.
-const SETTINGS: &str = "SET LOCAL lock_timeout = '10s'; SET LOCAL sextant.postgres_version = 17";
+/// Printing a definition locks its relations. Sextant shows the privilege MAINTAIN only from version 17 on.
+fn settings(major_version: u32) -> String {
+    format!(
+        "SET LOCAL lock_timeout = '10s'; SET LOCAL sextant.postgres_version = {}",
+        major_version.clamp(17, 18)
+    )
+}
 
 /// Selects the members of extensions, and the functions and casts that come with a range type.
 const MEMBERS: &str = "SELECT classid, objid FROM pg_depend
@@ -127,7 +132,7 @@ impl Server {
     }
 
     async fn query_definitions(&mut self, query: &str) -> Result<Vec<Row>> {
-        match self.query(&format!("{SETTINGS}; {query}")).await {
+        match self.query(&format!("{}; {query}", settings(self.major_version()))).await {
             Err(MigrateError::Server { error, .. }) if error.has_code("55P03") => {
                 self.refuse_locked_schema().await
             }

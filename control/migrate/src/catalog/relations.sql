@@ -34,7 +34,7 @@ SELECT 0, 0, format('COLUMN %s.%I', c.name, a.attname), c.object, false, c.name,
     'type', CASE WHEN c.relkind <> 'v' THEN format_type(a.atttypid, a.atttypmod) END,
     'collation', CASE WHEN c.relkind NOT IN ('v', 'm') AND a.attcollation <> t.typcollation THEN o.name END,
     'constraint', CASE WHEN a.attnotnull THEN 'NOT NULL' END,
-    -- Sextant stores virtual columns, so both kinds count as one.
+    -- A volume before version 18 stores virtual columns, so both kinds count as one.
     CASE a.attgenerated WHEN '' THEN 'default' ELSE 'generation' END, pg_get_expr(d.adbin, d.adrelid),
     -- Partitions show their parent's identity only from PostgreSQL 17 on.
     'identity', CASE WHEN NOT c.relispartition THEN CASE a.attidentity WHEN 'a' THEN 'ALWAYS' WHEN 'd' THEN 'BY DEFAULT' END END,

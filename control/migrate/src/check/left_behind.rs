@@ -32,7 +32,7 @@ impl Migration<'_> {
         self.source.note_each(report, "tablespace", tablespaces, problem).await?;
         if self.source.major_version() >= 15 {
             let parameters = "SELECT format('ACL PARAMETER %s', parname) FROM pg_parameter_acl ORDER BY 1";
-            let problem = "it is left out, because Sextant has no privileges on settings";
+            let problem = "it does not move. Grant the privileges on the setting again in the target";
             self.source.note_each(report, "unsupported", parameters, problem).await?;
         }
         self.check_server_defaults(report).await?;

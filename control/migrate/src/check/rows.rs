@@ -67,11 +67,15 @@ impl Migration<'_> {
         }
     }
 
-    /// Finds the NOT VALID checks that old rows violate, because the target checks the rows that it copies.
+    /// Finds the NOT VALID constraints that old rows violate, because the target checks the rows that it copies.
     async fn check_unvalidated_constraints(&mut self, report: &mut CheckReport) -> Result<()> {
         let constraints = format!(
-            "SELECT format('%I', k.conname), c.oid::regclass, pg_get_expr(k.conbin, c.oid) FROM {RELATIONS} JOIN pg_constraint k ON k.conrelid = c.oid
-             WHERE {OF_USER} AND c.relkind = 'r' AND k.contype = 'c' AND NOT k.convalidated ORDER BY 2, 1"
+            "SELECT format('%I', k.conname), c.oid::regclass,
+                 CASE k.contype WHEN 'c' THEN pg_get_expr(k.conbin, c.oid)
+                 ELSE (SELECT format('num_nulls(%I) = 0', attname) FROM pg_attribute WHERE (attrelid, attnum) = (c.oid, k.conkey[1])) END
+             FROM {RELATIONS} JOIN pg_constraint k ON k.conrelid = c.oid
+             WHERE {OF_USER} AND c.relkind = 'r' AND k.contype IN ('c', 'n') AND NOT k.convalidated
+             AND to_jsonb(k) ->> 'conenforced' IS DISTINCT FROM 'false' ORDER BY 2, 1"
         );
         for row in self.source.query(&constraints).await? {
             let (name, table, condition) = (row.text(0), row.text(1), row.text(2));

@@ -19,7 +19,7 @@ impl Server {
                 .try_rolled_back("SELECT rolname, rolpassword FROM pg_authid LIMIT 1")
                 .await?
                 .is_none(),
-            limits_createrole: !is_sextant && self.major_version() >= 16,
+            limits_createrole: self.behaviour_version(is_sextant).await? >= 16,
             ..Globals::default()
         };
         self.read_roles(&mut globals).await?;

@@ -114,8 +114,10 @@ impl Server {
     async fn create_rehearsal(&mut self) -> Result<String> {
         self.drop_rehearsal().await?;
         let locale = "SELECT format('LC_COLLATE %L LC_CTYPE %L LOCALE_PROVIDER %s', datcollate, datctype,
-                          CASE datlocprovider WHEN 'i' THEN format('icu ICU_LOCALE %L', daticulocale) ELSE 'libc' END)
-                      FROM pg_database WHERE datname = current_database()";
+                          CASE datlocprovider WHEN 'i' THEN format('icu ICU_LOCALE %L', locale)
+                          WHEN 'b' THEN format('builtin BUILTIN_LOCALE %L', locale) ELSE 'libc' END)
+                      FROM pg_database d, coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale') AS locale
+                      WHERE datname = current_database()";
         let (name, locale) = (self.rehearsal_name().await?, self.row(locale).await?);
         self.query(&format!("CREATE DATABASE {name} TEMPLATE template0 {}", locale.text(0)))
             .await

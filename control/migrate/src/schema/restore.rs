@@ -26,7 +26,7 @@ impl Server {
     /// Starts a transaction with the settings that a dump of the given version expects.
     pub(super) async fn begin_restore(&mut self, major_version: u32) -> Result<()> {
         // The version decides whether GRANT ALL includes MAINTAIN.
-        let version = if major_version >= 17 { 17 } else { 15 };
+        let version = if major_version >= 17 { self.major_version().clamp(17, 18) } else { 15 };
         self.query(&format!(
             "BEGIN; SET LOCAL check_function_bodies = off; SET LOCAL lock_timeout = '30s'; SET LOCAL sextant.postgres_version = {version}"
         ))

@@ -31,7 +31,11 @@ impl Catalog {
         let mut changed = table.clone();
         for n in columns {
             self.require_column_loaded(txn, table, *n)?;
-            changed.columns[*n].not_null = not_null;
+            if !std::mem::replace(&mut changed.columns[*n].not_null, not_null) {
+                // An earlier build, or an online rewrite, leaves the record of a dropped constraint behind.
+                self.set_numbered_property(txn, (table.oid, n + 1), crate::objects::property::NOT_NULL, "")
+                    .await?;
+            }
             let row = rows::attribute(table.oid, *n, &changed.columns[*n]);
             self.replace(txn, 0, &key(table, *n), row).await?;
         }

@@ -18,6 +18,7 @@ pub mod rows;
 pub(crate) mod system_settings;
 mod types;
 mod views;
+pub(crate) mod volume_version;
 
 use std::sync::Arc;
 

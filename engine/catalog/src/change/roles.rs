@@ -18,7 +18,11 @@ impl Catalog {
 
     /// Creates a role, assigns its OID and returns the role.
     pub async fn create_role(&self, txn: &mut Transaction, new: RoleInfo) -> SqlResult<Arc<RoleInfo>> {
-        let role = Arc::new(RoleInfo { oid: self.allocate_oid(), ..new });
+        self.add_role(txn, RoleInfo { oid: self.allocate_oid(), ..new }).await
+    }
+
+    pub(super) async fn add_role(&self, txn: &mut Transaction, role: RoleInfo) -> SqlResult<Arc<RoleInfo>> {
+        let role = Arc::new(role);
         self.add(txn, vec![role.to_catalog_row()]).await?;
         self.change_roles(txn, RoleChange::Put(role.clone()));
         Ok(role)

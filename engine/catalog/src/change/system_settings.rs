@@ -16,9 +16,9 @@ use crate::{CatalogSnapshot, system_tables};
 const WRITTEN: RoleSettingsKey = (12_110, 0);
 const RELOADED: RoleSettingsKey = (12_104, 0);
 
-/// Whether a row of `pg_db_role_setting` holds settings of ALTER SYSTEM.
+/// Whether a row of `pg_db_role_setting` holds something other than the settings of a role or database.
 pub(crate) fn is_system_settings_key(key: RoleSettingsKey) -> bool {
-    key == WRITTEN || key == RELOADED
+    [WRITTEN, RELOADED, super::volume_version::KEY, crate::privileges::parameters::KEY].contains(&key)
 }
 
 /// The settings of ALTER SYSTEM at one time.
@@ -61,7 +61,7 @@ impl CatalogSnapshot {
 
 impl Catalog {
     /// Excludes other changes of the settings, and returns them.
-    async fn lock_system_settings(&self, txn: &mut Transaction) -> SqlResult<SystemSettings> {
+    pub(crate) async fn lock_system_settings(&self, txn: &mut Transaction) -> SqlResult<SystemSettings> {
         let table = system_tables::PG_DB_ROLE_SETTING.oid;
         txn.lock_table(table, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
         txn.begin_statement();

@@ -139,6 +139,9 @@ impl Catalog {
         self.drop_comments_and_privileges(txn, ObjectAddress::Type(info.oid)).await?;
         self.set_property(txn, (info.oid, 0), Property::ArraysInSignatures, "").await?;
         self.set_property(txn, (info.oid, 0), Property::RangeCollation, "").await?;
+        if info.domain().is_some() {
+            self.name_domain_not_null(txn, info.oid, None).await?;
+        }
         // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
         for (def, row) in rows::type_rows(info) {

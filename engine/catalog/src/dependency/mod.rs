@@ -26,6 +26,7 @@ mod object;
 pub use deletion::DeletionPlan;
 pub use describe::ObjectIdentity;
 pub(crate) use index::{DependencyIndex, changed_definition};
+pub(crate) use object::attrdef_places;
 pub use object::{ObjectId, attrdef_oid};
 
 /// What dropping one end of a dependency means for the other end (`pg_depend.deptype`).

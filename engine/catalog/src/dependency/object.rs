@@ -79,6 +79,15 @@ pub fn attrdef_oid(relation: u32, n: usize) -> u32 {
     relation.wrapping_mul(DEFAULTS_PER_RELATION).wrapping_add(n as u32 + 1)
 }
 
+/// Inverts [`attrdef_oid`]. There are several results, because its multiplication may have wrapped around.
+pub(crate) fn attrdef_places(oid: u32) -> impl Iterator<Item = (u32, usize)> {
+    let width = u64::from(DEFAULTS_PER_RELATION);
+    (0..=(u64::from(ROW_TYPE_OID_OFFSET) * width) >> 32).map(move |wraps| {
+        let product = (wraps << 32) + u64::from(oid.wrapping_sub(1));
+        ((product / width) as u32, (product % width) as usize)
+    })
+}
+
 /// Returns the OID of the type or relation whose definition also creates the array type or row type `oid`.
 pub(super) fn defining_oid(oid: u32) -> u32 {
     let element = SqlType::from_oid_unchecked(oid).element().map_or(oid, |element| element.oid);
@@ -246,13 +255,9 @@ impl CatalogSnapshot {
         })
     }
 
-    /// Finds the column default with this `pg_attrdef` OID by inverting [`attrdef_oid`], whose multiplication
-    /// may have wrapped around.
+    /// Finds the column default with this `pg_attrdef` OID.
     fn default_at(&self, oid: u32) -> Option<ObjectId> {
-        let width = u64::from(DEFAULTS_PER_RELATION);
-        (0..=(u64::from(ROW_TYPE_OID_OFFSET) * width) >> 32).find_map(|wraps| {
-            let product = (wraps << 32) + u64::from(oid.wrapping_sub(1));
-            let (relation, n) = ((product / width) as u32, (product % width) as usize);
+        attrdef_places(oid).find_map(|(relation, n)| {
             self.relation(relation)?.columns().get(n)?.default.as_ref()?;
             Some(ObjectId::Default(relation, n))
         })

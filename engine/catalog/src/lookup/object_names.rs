@@ -246,7 +246,8 @@ impl<'a> NameResolver<'a> {
     pub(super) fn relation_named(&self, view: &'a CatalogSnapshot, text: &str) -> SqlResult<u32> {
         let parts = name_parts(text)?;
         let name = self.usable(self.local_relation_name(&parts)?)?;
-        if let Some(oid) = view.query_layer()?.relation_oid(name.schema(), name.name()) {
+        let version = self.reported_version.unwrap_or_else(|| view.postgres_version());
+        if let Some(oid) = view.query_layer()?.relation_oid_in(version, name.schema(), name.name()) {
             return Ok(oid);
         }
         if let Some(relation) = self.lookup_relation(name)? {

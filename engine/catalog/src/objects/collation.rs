@@ -70,13 +70,13 @@ impl CollationInfo {
 /// The locale by which a database sorts text. The default is "C".
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DatabaseLocale {
-    /// The locale provider: `i` for ICU or `c` for libc. A libc locale name is also sorted with ICU here.
+    /// The locale provider: `i` for ICU, `c` for libc or `b` for builtin. A libc locale name is also sorted with ICU here.
     pub provider: char,
     /// The LC_COLLATE option.
     pub lc_collate: String,
     /// The LC_CTYPE option.
     pub lc_ctype: String,
-    /// The ICU_LOCALE option.
+    /// The option ICU_LOCALE or BUILTIN_LOCALE.
     pub icu_locale_option: Option<String>,
     /// The collation version recorded at creation or at the last refresh.
     pub collation_version: Option<String>,
@@ -138,14 +138,14 @@ impl DatabaseLocale {
     pub fn icu_locale(&self) -> Option<&str> {
         match &self.icu_locale_option {
             Some(icu) if self.provider == 'i' => Some(icu),
-            _ if is_byte_order_locale(&self.lc_collate) => None,
+            _ if self.provider == 'b' || is_byte_order_locale(&self.lc_collate) => None,
             _ => icu_locale_for_libc(&self.lc_collate),
         }
     }
 
     /// Whether the locale is supported.
     pub fn is_supported(&self) -> bool {
-        self.provider == 'i'
+        self.provider != 'c'
             || is_byte_order_locale(&self.lc_collate)
             || icu_locale_for_libc(&self.lc_collate).is_some()
     }

@@ -3,7 +3,7 @@
 
 use sextant_tables::txn::Transaction;
 use sextant_values::extensions::{self, ExtensionDefinition};
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, PostgresVersion, SqlResult};
 
 use super::comment::ObjectAddress;
 use crate::model::CatalogSnapshot;
@@ -75,6 +75,16 @@ impl Extension {
     /// Looks up an available extension by name.
     pub fn by_name(name: &str) -> Option<&'static Extension> {
         EXTENSIONS.iter().find(|extension| extension.name == name)
+    }
+
+    /// Returns the version that a session shows. That of `pg_stat_statements` tells clients which columns the view has.
+    #[must_use]
+    pub fn version_in(&self, reported: PostgresVersion) -> &'static str {
+        match (self.name, reported) {
+            ("pg_stat_statements", PostgresVersion::V17) => "1.11",
+            ("pg_stat_statements", PostgresVersion::V18) => "1.12",
+            _ => self.version,
+        }
     }
 
     /// Returns the definition, if the extension's members exist only while it is installed.

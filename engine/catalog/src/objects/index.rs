@@ -264,7 +264,8 @@ impl IndexInfo {
         new.predicate = self.predicate.as_deref().map(again).transpose()?;
         if let Some(of) = &self.exclusion {
             let (operators, written) = (of.operators.clone(), of.written.clone());
-            let again = Exclusion::new(of.method, operators, written, &new.columns, view)?;
+            let again = Exclusion::new(of.method, operators, written, &new.columns, view)?
+                .with_temporal_key(self.temporal_key());
             new.exclusion = Some(Arc::new(again));
         }
         let clauses =

@@ -29,6 +29,7 @@ pub(crate) mod index_version;
 pub(crate) mod joint_statistics;
 pub(crate) mod large_objects;
 mod nested_fields;
+pub(crate) mod not_null;
 pub(crate) mod object_row;
 pub(crate) mod operator;
 pub(crate) mod operator_class;

@@ -23,6 +23,7 @@ pub(super) fn all() -> impl Iterator<Item = RoutineInfo> {
     [
         internal((9140, "sextant_add_extension"), &[name, files], (SqlType::VOID, &[])),
         internal((9141, "sextant_remove_extension"), &[name], (SqlType::BOOL, &[])),
+        internal((9142, "sextant_set_postgres_version"), &[("version", SqlType::INT4)], (SqlType::VOID, &[])),
         internal((3086, "pg_extension_config_dump"), &dumped, (SqlType::VOID, &[])),
         stable(internal(
             (3084, "pg_extension_update_paths"),

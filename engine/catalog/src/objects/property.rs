@@ -6,11 +6,11 @@ use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
 
 use crate::Catalog;
-use crate::model::CatalogSnapshot;
+use crate::model::{CatalogSnapshot, TableInfo};
 use crate::object_tables::PROPERTIES;
 
 /// A kind of property. The numbers are stored, and formats before 16 have room for those up to 15. Pending detaches use 12,
-/// file numbers 13, and the slots of dropped columns 16.
+/// file numbers 13, the slots of dropped columns 16, and the constants below those from 17 on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// The `relpersistence` letter of an UNLOGGED table or sequence.
@@ -55,11 +55,34 @@ impl Property {
     pub(crate) const NESTED_ARRAYS: &'static str = "nested";
 }
 
+/// On a column or a domain: its NOT NULL constraint, unless that follows from the rules of [`super::not_null`].
+pub(crate) const NOT_NULL: u32 = 17;
+/// A flag on a generated column: it is VIRTUAL.
+const VIRTUAL: u32 = 18;
+/// A flag under the OID of a CHECK constraint or foreign key: it is NOT ENFORCED.
+const NOT_ENFORCED: u32 = 19;
+
 impl CatalogSnapshot {
     /// Returns a property of the column with the attribute number `column`, or of the whole relation for 0.
     pub fn property(&self, relation: u32, column: usize, property: Property) -> Option<&str> {
-        let key = [relation, u32::try_from(column).ok()?, property as u32];
-        self.object_row(&PROPERTIES, &key)?.get("propvalue").as_str()
+        self.numbered_property((relation, column), property as u32)
+    }
+
+    pub(crate) fn numbered_property(&self, (relation, column): (u32, usize), kind: u32) -> Option<&str> {
+        self.object_row(&PROPERTIES, &[relation, u32::try_from(column).ok()?, kind])?
+            .get("propvalue")
+            .as_str()
+    }
+
+    /// Whether the zero-based column `n` is computed when it is read. What a row stores in its place has no meaning.
+    pub fn is_virtual_column(&self, table: &TableInfo, n: usize) -> bool {
+        table.columns.get(n).is_some_and(|column| column.generated)
+            && self.numbered_property((table.oid, n + 1), VIRTUAL).is_some()
+    }
+
+    /// Whether a CHECK constraint or foreign key is enforced. One that is not enforced is never valid.
+    pub fn is_enforced(&self, constraint: u32) -> bool {
+        self.numbered_property((constraint, 0), NOT_ENFORCED).is_none()
     }
 
     /// Returns the entries of a property that is a list.
@@ -94,19 +117,46 @@ impl Catalog {
         property: Property,
         value: &str,
     ) -> SqlResult<()> {
+        self.set_numbered_property(txn, (relation, column), property as u32, value).await
+    }
+
+    /// Marks the zero-based column `n`, which is or will be generated, as VIRTUAL.
+    pub async fn mark_virtual_column(&self, txn: &mut Transaction, table: u32, n: usize) -> SqlResult<()> {
+        self.set_numbered_property(txn, (table, n + 1), VIRTUAL, "v").await
+    }
+
+    /// Records whether a CHECK constraint or foreign key is enforced.
+    pub async fn set_enforced(
+        &self,
+        txn: &mut Transaction,
+        constraint: u32,
+        is_enforced: bool,
+    ) -> SqlResult<()> {
+        if !is_enforced {
+            self.require_later_versions_format("have constraints that are NOT ENFORCED").await?;
+        }
+        self.set_numbered_property(txn, (constraint, 0), NOT_ENFORCED, if is_enforced { "" } else { "n" })
+            .await
+    }
+
+    pub(crate) async fn set_numbered_property(
+        &self,
+        txn: &mut Transaction,
+        (relation, column): (u32, usize),
+        kind: u32,
+        value: &str,
+    ) -> SqlResult<()> {
         let value = Some(value).filter(|value| !value.is_empty());
-        if self.view(Some(txn)).property(relation, column, property) == value {
+        if self.view(Some(txn)).numbered_property((relation, column), kind) == value {
             return Ok(());
         }
         let Some(value) = value else {
-            return self
-                .remove_object_rows(txn, &PROPERTIES, &[relation, column as u32, property as u32])
-                .await;
+            return self.remove_object_rows(txn, &PROPERTIES, &[relation, column as u32, kind]).await;
         };
         let row = PROPERTIES.build_row(&[
             ("proprelid", Datum::Oid(relation)),
             ("propattnum", Datum::Int2(column as i16)),
-            ("propkind", Datum::Int2(property as i16)),
+            ("propkind", Datum::Int2(kind as i16)),
             ("propvalue", Datum::text(value)),
         ]);
         self.put_object(txn, (&PROPERTIES, row)).await

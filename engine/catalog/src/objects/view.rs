@@ -119,6 +119,9 @@ impl ViewReference {
     /// Marks a definition in which an aliased join has the columns of USING first. Its OID is 0.
     pub const USING_FIRST: &'static str = "USING FIRST..";
 
+    /// With a number after it, marks a definition that reads the system relations of that version of PostgreSQL. Its OID is 0.
+    pub const CATALOG_VERSION: &'static str = "CATALOG VERSION..";
+
     pub(crate) fn to_stored(&self) -> StoredReference {
         (self.written.clone(), self.oid, self.columns.clone(), self.used.clone())
     }

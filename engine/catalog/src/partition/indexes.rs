@@ -24,7 +24,8 @@ fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&Tabl
     let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
     let class = |part: &IndexColumn| part.class.map(GinOperatorClass::name);
     own.unique == index.unique
-        && own.exclusion.is_some() == index.exclusion.is_some()
+        && own.exclusion.as_ref().map(|of| &of.operators) == index.exclusion.as_ref().map(|of| &of.operators)
+        && own.temporal_key() == index.temporal_key()
         && own.nulls_equal == index.nulls_equal
         && own.predicate.as_ref().map(|predicate| predicate.text().trim())
             == predicate.as_deref().map(str::trim)

@@ -121,6 +121,21 @@ impl Acl {
         Ok(acl)
     }
 
+    /// Returns the ACL with MAINTAIN stated, or left out, in the item of a table's owner who has all other privileges. It is stored
+    /// without, and PostgreSQL 17 shows it with.
+    #[must_use]
+    pub fn with_owner_maintain(mut self, is_stated: bool) -> Acl {
+        let all = AclObjectKind::Table.all_privileges();
+        for item in
+            self.0.iter_mut().filter(|item| item.grantee == item.grantor && item.privileges.contains(all))
+        {
+            let implied = PrivilegeSet::MAINTAIN.without(item.grant_options);
+            item.privileges =
+                if is_stated { item.privileges | implied } else { item.privileges.without(implied) };
+        }
+        self
+    }
+
     /// Returns the union of this ACL and `other`.
     pub fn merged_with(&self, other: &Acl) -> Acl {
         let mut acl = self.clone();

@@ -7,7 +7,7 @@ use std::ops::{BitAnd, BitOr, Not};
 pub struct PrivilegeSet(u16);
 
 /// The ACL letter and keyword of each privilege, starting with the lowest bit.
-pub(crate) const PRIVILEGE_NAMES: [(char, &str); 13] = [
+pub(crate) const PRIVILEGE_NAMES: [(char, &str); 15] = [
     ('a', "INSERT"),
     ('r', "SELECT"),
     ('w', "UPDATE"),
@@ -21,6 +21,8 @@ pub(crate) const PRIVILEGE_NAMES: [(char, &str); 13] = [
     ('T', "TEMPORARY"),
     ('c', "CONNECT"),
     ('m', "MAINTAIN"),
+    ('s', "SET"),
+    ('A', "ALTER SYSTEM"),
 ];
 
 impl PrivilegeSet {
@@ -39,6 +41,11 @@ impl PrivilegeSet {
     pub const CONNECT: PrivilegeSet = PrivilegeSet(1 << 11);
     /// The privilege of PostgreSQL 17 for VACUUM, ANALYZE, CLUSTER, REINDEX, REFRESH and LOCK. Owners have it without a grant.
     pub const MAINTAIN: PrivilegeSet = PrivilegeSet(1 << 12);
+    pub const SET: PrivilegeSet = PrivilegeSet(1 << 13);
+    pub const ALTER_SYSTEM: PrivilegeSet = PrivilegeSet(1 << 14);
+    /// The privileges that can be granted on a setting.
+    pub const PARAMETER_PRIVILEGES: PrivilegeSet =
+        PrivilegeSet(PrivilegeSet::SET.0 | PrivilegeSet::ALTER_SYSTEM.0);
     /// The privileges that can be granted on both tables and columns.
     pub const COLUMN_PRIVILEGES: PrivilegeSet = PrivilegeSet(
         PrivilegeSet::INSERT.0 | PrivilegeSet::SELECT.0 | PrivilegeSet::UPDATE.0 | PrivilegeSet::REFERENCES.0,

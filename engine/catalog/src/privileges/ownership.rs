@@ -293,7 +293,10 @@ impl CatalogSnapshot {
                 held = PrivilegeSet::SELECT;
             }
             ObjectAddress::Relation(_, 0) => {
-                if kind == AclObjectKind::Table && self.inherits_privileges(role, self.owner_of(on)) {
+                let maintainers = [self.owner_of(on), super::role::ROLE_PG_MAINTAIN];
+                if kind == AclObjectKind::Table
+                    && maintainers.into_iter().any(|of| self.inherits_privileges(role, of))
+                {
                     held = held | PrivilegeSet::MAINTAIN;
                 }
                 if self.has_privs_of(role, READ_ALL_DATA) {

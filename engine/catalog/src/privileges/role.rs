@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::{HashMap, OrdMap};
-use sextant_values::Datum;
+use sextant_values::{Datum, PostgresVersion};
 
 use crate::model::CatalogSnapshot;
 use crate::rows::CatalogRow;
@@ -40,6 +40,19 @@ const PREDEFINED: [(u32, &str); 13] = [
     (ROLE_PG_DATABASE_OWNER, "pg_database_owner"),
     (6181, "pg_read_all_data"),
     (6182, "pg_write_all_data"),
+];
+
+/// The OID of pg_maintain, whose members have MAINTAIN on every relation.
+pub(crate) const ROLE_PG_MAINTAIN: u32 = 6337;
+/// The OID of pg_create_subscription.
+pub const ROLE_PG_CREATE_SUBSCRIPTION: u32 = 6304;
+
+/// The predefined roles that a volume gets with a later version.
+pub(crate) const LATER_PREDEFINED: [(u32, &str, PostgresVersion); 4] = [
+    (4550, "pg_use_reserved_connections", PostgresVersion::V17),
+    (ROLE_PG_CREATE_SUBSCRIPTION, "pg_create_subscription", PostgresVersion::V17),
+    (ROLE_PG_MAINTAIN, "pg_maintain", PostgresVersion::V17),
+    (6392, "pg_signal_autovacuum_worker", PostgresVersion::V18),
 ];
 
 /// A role, with the columns of `pg_authid`.

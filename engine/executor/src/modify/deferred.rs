@@ -72,7 +72,7 @@ impl PendingCheck for DeferredCheck {
                 encode_row(key, out)
             }
             (Trigger(row, n), Some(Trigger(other, m)))
-                if is_same_trigger((&row.triggers, *n), (&other.triggers, *m)) =>
+                if row.role == other.role && is_same_trigger((&row.triggers, *n), (&other.triggers, *m)) =>
             {
                 row.encode(out)
             }
@@ -87,7 +87,9 @@ impl PendingCheck for DeferredCheck {
             DeferredCheck::KeyExists(link, _) => DeferredCheck::KeyExists(link.clone(), values),
             DeferredCheck::KeyUnreferenced(link, _) => DeferredCheck::KeyUnreferenced(link.clone(), values),
             DeferredCheck::Trigger(row, n) => {
-                DeferredCheck::Trigger(Arc::new(AfterRowEvent::decode(row.triggers.clone(), values)?), *n)
+                let event =
+                    AfterRowEvent { role: row.role, ..AfterRowEvent::decode(row.triggers.clone(), values)? };
+                DeferredCheck::Trigger(Arc::new(event), *n)
             }
         }))
     }
@@ -168,10 +170,28 @@ async fn run_batch(
             DeferredCheck::KeyUnreferenced(link, key) => {
                 check_removed_key(cache, link, key, ForeignAction::NoAction, cx).await?;
             }
-            DeferredCheck::Trigger(row, n) => row.fire_deferred(*n, cx).await?,
+            DeferredCheck::Trigger(row, n) => match row.role.filter(|role| *role != cx.ctx.role()) {
+                Some(role) => Box::pin(fire_for_other_role(row, *n, role, cx)).await?,
+                None => row.fire_deferred(*n, cx).await?,
+            },
         }
     }
     Ok(())
+}
+
+/// Fires a trigger that another role has deferred. From version 18 on it runs as that role.
+async fn fire_for_other_role(
+    row: &AfterRowEvent,
+    place: usize,
+    role: u32,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let (view, mut ctx) = (cx.db.catalog.view(Some(cx.txn)), cx.ctx.clone());
+    if view.follows(sextant_values::PostgresVersion::V18) {
+        ctx.switch_role(&view, role);
+        ctx.update_session_info(|session| session.lends_rights = true);
+    }
+    row.fire_deferred(place, &mut ExecCx { ctx: &ctx, ..cx.reborrow() }).await
 }
 
 fn lookups_of(checks: &[Arc<dyn PendingCheck>]) -> Vec<UpcomingLookup<'_>> {

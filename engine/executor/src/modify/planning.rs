@@ -195,9 +195,11 @@ impl ModifyTable {
         }
     }
 
-    pub fn plan_merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
+    pub fn plan_merge(mut bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
         let mut returned = Vec::new();
         bound.returning.collect_input_columns(bound.table.columns.len(), &mut returned);
+        let view_checks = bound.take_view_checks();
+        view_checks.iter().for_each(|check| check.condition.collect_columns(&mut returned));
         let (found, whens) = (bound.row_source, bound.when_clauses);
         let merge = Merge::new(&bound.table, found, whens, bound.source_presence, returned, rewrites);
         ModifyTable {
@@ -210,7 +212,7 @@ impl ModifyTable {
             returns_versions: bound.returning.has_versions,
             returns_row_id: false,
             replaced: Vec::new(),
-            view_checks: Vec::new(),
+            view_checks,
             policy_checks: bound.policy_checks,
         }
     }
@@ -218,8 +220,23 @@ impl ModifyTable {
     /// Adds this statement's plan to the EXPLAIN output.
     pub fn explain(&self, shown: &mut ExplainOutput<'_>) {
         let (verb, rows) = match &self.kind {
-            ModifyKind::Insert(source, _) => {
-                return shown.add_modify_table("Insert", &self.table.name, self.place(), source);
+            ModifyKind::Insert(source, conflict) => {
+                shown.add_modify_table("Insert", &self.table.name, self.place(), source);
+                let Some(conflict) = conflict else { return };
+                let arbiters = conflict.named_arbiters.iter().flatten();
+                let arbiters =
+                    arbiters.filter_map(|oid| self.table.indexes.iter().find(|index| index.oid == *oid));
+                let (columns, width) = (&self.table.columns, self.table.columns.len().max(1));
+                let name = |n: usize| {
+                    let row = if n < width { &self.table.name } else { "excluded" };
+                    format!("{row}.{}", columns.get(n % width).map_or("", |column| &column.name))
+                };
+                let condition = conflict.do_update.as_ref().and_then(|(_, condition)| condition.as_ref());
+                return shown.add_conflict(
+                    conflict.do_update.is_some(),
+                    arbiters.map(|index| index.name.clone()).collect(),
+                    condition.map(|condition| condition.to_text(&name)),
+                );
             }
             ModifyKind::Update(rows, _) => ("Update", rows),
             ModifyKind::Delete(rows) => ("Delete", rows),

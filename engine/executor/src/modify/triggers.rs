@@ -309,6 +309,8 @@ pub struct AfterRowEvent {
     /// The triggers to fire, as indexes into `triggers`.
     pub(crate) places: Vec<usize>,
     pub(crate) row_id: Option<RowId>,
+    /// The role that has deferred the event.
+    pub(crate) role: Option<u32>,
 }
 
 /// Whether a trigger fires before the foreign key checks. PostgreSQL runs those checks as triggers named
@@ -345,6 +347,7 @@ impl AfterRowEvent {
         }
         Ok((!places.is_empty()).then(|| AfterRowEvent {
             row_id: None,
+            role: None,
             triggers: triggers.clone(),
             event,
             old_row: old.map(<[Datum]>::to_vec),
@@ -439,6 +442,7 @@ impl AfterRowEvent {
             new_row: self.new_row.clone(),
             places: Vec::new(),
             row_id: self.row_id,
+            role: Some(cx.ctx.role()),
         });
         for place in later {
             deferred::defer(DeferredCheck::Trigger(row.clone(), place), all[place].info.deferral_mode(), cx)?;

@@ -177,6 +177,13 @@ impl FrameBounds {
             let pair = [value, offset.clone()];
             let limit = match distance.boundary.eval(&pair, eval).map(Cow::into_owned) {
                 Ok(limit) => Limit::At(limit),
+                // Infinity minus infinity has no value, so every value counts as within the bound.
+                Err(_)
+                    if matches!(offset, Datum::Interval(offset) if offset.infinite_sign().is_some())
+                        && !matches!(pair[0], Datum::Time(_) | Datum::TimeTz(_)) =>
+                {
+                    Limit::Beyond(true)
+                }
                 // The bound overflowed, so it lies beyond all values of the type.
                 Err(error)
                     if matches!(
@@ -235,7 +242,8 @@ fn leaves_day([time, offset]: &[Datum; 2], subtracted: bool) -> bool {
         _ => return false,
     };
     let Datum::Interval(offset) = offset else { return false };
-    let moved = if subtracted { time - offset.micros } else { time.saturating_add(offset.micros) };
+    let moved =
+        if subtracted { time.saturating_sub(offset.micros) } else { time.saturating_add(offset.micros) };
     !(0..=USECS_PER_DAY).contains(&moved)
 }
 

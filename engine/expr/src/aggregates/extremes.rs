@@ -17,7 +17,7 @@ macro_rules! extremes {
 
 pub(super) const ALL: &[Aggregate] = extremes! {
     INT2 INT4 INT8 OID FLOAT4 FLOAT8 NUMERIC TEXT BPCHAR CITEXT TID DATE TIMESTAMP TIMESTAMPTZ ANYENUM ANYARRAY
-    INTERVAL TIME TIMETZ MONEY INET PG_LSN XID8
+    INTERVAL TIME TIMETZ MONEY INET PG_LSN XID8 BYTEA RECORD
 };
 
 /// Returns `Some(true)` for `max`, `Some(false)` for `min` and `None` for any other aggregate.

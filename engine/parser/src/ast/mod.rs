@@ -7,6 +7,7 @@
 
 mod alter_table;
 mod expr;
+mod extended;
 mod foreign;
 mod function;
 mod json;
@@ -27,6 +28,7 @@ mod xml;
 
 pub use alter_table::*;
 pub use expr::*;
+pub use extended::*;
 pub use foreign::*;
 pub use function::*;
 pub use json::*;

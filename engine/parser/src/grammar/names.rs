@@ -2,6 +2,7 @@
 
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{ObjectName, SourcePosition};
+use crate::lexer::numbers::decimal_text;
 use crate::lexer::{fold_identifier, keywords::Category};
 
 impl Parser<'_> {
@@ -179,7 +180,7 @@ impl Parser<'_> {
     /// Parses an unsigned integer that fits into an `i32` (Iconst).
     pub(crate) fn integer(&mut self) -> Parse<i32> {
         let token = self.token();
-        let value = self.text[token.start as usize..token.end as usize].parse();
+        let value = decimal_text(&self.text[token.start as usize..token.end as usize]).parse();
         match value {
             Ok(value) if token.kind == TokenKind::Integer => {
                 self.advance();
@@ -203,9 +204,9 @@ impl Parser<'_> {
             return Err(self.unexpected());
         }
         let token = self.token();
-        let digits = &self.text[token.start as usize..token.end as usize];
+        let digits = decimal_text(&self.text[token.start as usize..token.end as usize]);
         self.advance();
-        Ok(if negative { format!("-{digits}") } else { digits.to_owned() })
+        Ok(if negative { format!("-{digits}") } else { digits.into_owned() })
     }
 
     /// Consumes an optional `+` or `-`. Returns true for `-`.

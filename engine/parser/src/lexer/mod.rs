@@ -7,7 +7,7 @@ mod escapes;
 mod identifiers;
 mod keyword_table;
 pub(crate) mod keywords;
-mod numbers;
+pub(crate) mod numbers;
 mod operators;
 pub(crate) mod stream;
 mod strings;

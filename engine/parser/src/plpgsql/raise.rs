@@ -106,11 +106,12 @@ impl Reader<'_> {
                 self.p.expect_sign(Sign::ColonEquals)?;
             }
             let item = self.word();
-            let of_stack = !matches!(item.as_str(), "row_count" | "pg_context");
+            let of_stack = !matches!(item.as_str(), "row_count" | "pg_context" | "pg_routine_oid");
             let known = matches!(
                 item.as_str(),
                 "row_count"
                     | "pg_context"
+                    | "pg_routine_oid"
                     | "returned_sqlstate"
                     | "message_text"
                     | "pg_exception_detail"

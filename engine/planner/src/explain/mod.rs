@@ -2,9 +2,11 @@
 
 mod actual;
 mod columns;
+mod members;
 mod scans;
 mod structured;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sextant_expr::rel::{AggregateCall, JoinKind, SetOperation};
@@ -34,6 +36,13 @@ impl Name {
     /// Sets the name used in the text format.
     fn spelled(self, text: String) -> Name {
         Name { text, ..self }
+    }
+
+    fn field(&self, wanted: &str) -> Option<&str> {
+        self.fields.iter().find_map(|(name, value)| match value {
+            Value::Text(text) if *name == wanted => Some(text.as_str()),
+            _ => None,
+        })
     }
 
     fn with(mut self, name: &'static str, value: &str) -> Name {
@@ -73,11 +82,25 @@ pub struct ExplainOutput<'w> {
     expected: Option<(Estimate, f64)>,
     /// Whether column names are qualified with their tables.
     by_table: bool,
+    /// Whether the filters above a sequential scan are shown as its own. Its statistics then count only the rows that pass them all.
+    merges_filters: bool,
 }
 
 impl<'w> ExplainOutput<'w> {
     pub fn new(watch: Option<&'w Instrumentation>, costs: bool) -> ExplainOutput<'w> {
-        ExplainOutput { parts: vec![Part::default()], watch, costs, expected: None, by_table: false }
+        ExplainOutput {
+            parts: vec![Part::default()],
+            watch,
+            costs,
+            expected: None,
+            by_table: false,
+            merges_filters: false,
+        }
+    }
+
+    /// Shows the filters above a sequential scan as its own, as PostgreSQL does.
+    pub fn merge_filters(&mut self) {
+        self.merges_filters = true;
     }
 
     /// Adds the main plan of a query.
@@ -93,6 +116,17 @@ impl<'w> ExplainOutput<'w> {
         let name = Name::new("ModifyTable").spelled(format!("{verb} on {table}"));
         self.operator(0, name.with("Operation", verb).with("Relation Name", table), place);
         show(below, 1, self);
+    }
+
+    /// Adds the ON CONFLICT clause to the ModifyTable node. `condition` is the WHERE clause of DO UPDATE.
+    pub fn add_conflict(&mut self, updates: bool, arbiters: Vec<String>, condition: Option<String>) {
+        let Some(node) = self.parts.last_mut().and_then(|part| part.operators.first_mut()) else { return };
+        let resolution = if updates { "UPDATE" } else { "NOTHING" };
+        node.details.push(("Conflict Resolution", Value::Text(resolution.to_owned())));
+        if !arbiters.is_empty() {
+            node.details.push(("Conflict Arbiter Indexes", Value::Texts(arbiters)));
+        }
+        node.details.extend(condition.map(|condition| ("Conflict Filter", Value::Text(condition))));
     }
 
     /// Adds an UPDATE or DELETE of a foreign table that its server runs as the one statement `sql`.
@@ -157,6 +191,28 @@ impl<'w> ExplainOutput<'w> {
     fn detail(&mut self, name: &'static str, value: Value) {
         if let Some(operator) = self.last_operator() {
             operator.details.push((name, value));
+        }
+    }
+
+    /// Numbers the scans that have the same alias, so that each has a name of its own. The members of a partitioned table or an
+    /// inheritance tree begin with 1, because the plain alias stands for their parent.
+    pub fn number_aliases(&mut self) {
+        let mut scans = BTreeMap::<String, Vec<&mut Name>>::new();
+        for operator in self.parts.iter_mut().flat_map(|part| &mut part.operators) {
+            if let Some(alias) = operator.name.field("Alias") {
+                scans.entry(alias.to_owned()).or_default().push(&mut operator.name);
+            }
+        }
+        for (alias, names) in scans {
+            let relation = |name: &Name| name.field("Relation Name").map(str::to_owned);
+            let is_hierarchy = names.iter().any(|name| relation(name) != relation(names[0]));
+            for (n, name) in (usize::from(is_hierarchy)..).zip(names).filter(|(n, _)| *n > 0) {
+                let shown =
+                    if relation(name).as_ref() == Some(&alias) { format!(" {alias}") } else { String::new() };
+                name.text = format!("{}{shown}_{n}", name.text);
+                let own = name.fields.iter_mut().filter(|(field, _)| *field == "Alias");
+                own.for_each(|(_, value)| *value = Value::Text(format!("{alias}_{n}")));
+            }
         }
     }
 
@@ -304,6 +360,20 @@ fn show_appended(
     }
 }
 
+/// If a plan is a sequential scan below filters, returns it with all conditions in the order of their evaluation.
+fn filtered_scan(plan: &Plan) -> Option<(&crate::Scan, Vec<&Expr>)> {
+    match plan {
+        Plan::Scan(scan) if matches!(scan.access, crate::AccessPath::Table) => {
+            Some((scan, scan.filter.iter().collect()))
+        }
+        Plan::Filter(input, filter) => filtered_scan(input).map(|(scan, mut conditions)| {
+            conditions.push(filter);
+            (scan, conditions)
+        }),
+        _ => None,
+    }
+}
+
 fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
     let place = plan.node_id();
     shown.expect(plan);
@@ -317,6 +387,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             shown.operator(depth, Name::new("Result"), place);
             shown.detail("One-Time Filter", Value::Text("false".into()));
         }
+        Plan::Values(rows, _) if rows.len() == 1 => shown.operator(depth, Name::new("Result"), place),
         Plan::Values(..) => shown.operator(depth, Name::new("Values Scan"), place),
         Plan::System(scan) => show_system_scan(scan, place, depth, shown),
         Plan::Functions(items, _) if let Some(scan) = sextant_expr::foreign::ForeignScan::of(items) => {
@@ -335,6 +406,13 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
         Plan::ProjectSet(input, _) => {
             shown.operator(depth, Name::new("ProjectSet"), place);
             show(input, depth + 1, shown);
+        }
+        Plan::Filter(..)
+            if shown.merges_filters
+                && let Some((scan, conditions)) = filtered_scan(plan) =>
+        {
+            scans::explain_filtered_scan(scan, &conditions, place, depth, shown);
+            show_subplans(conditions, depth + 1, shown);
         }
         Plan::Filter(input, filter) => {
             match &**input {
@@ -448,7 +526,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
         }
         Plan::Append(inputs, pruning) => {
             shown.operator(depth, Name::new("Append"), place);
-            show_appended(inputs, pruning.as_deref(), depth + 1, shown);
+            members::show_members(inputs, pruning.as_deref(), depth + 1, shown);
         }
         Plan::SetOp(left, right, operation, all, _) => {
             let command = match operation {

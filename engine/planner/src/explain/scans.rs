@@ -69,6 +69,31 @@ fn scan_name(scan: &Scan, name: Name) -> Name {
     name.with("Relation Name", table).with("Alias", &scan.alias).spelled(text)
 }
 
+/// Formats the filter of a scan. As in PostgreSQL, a `varchar` column shows the cast with which operators take it.
+fn filter_text(filter: &Expr, scan: &Scan) -> String {
+    filter.to_text(&|n| match scan.table.columns.get(n) {
+        Some(column) if column.ty.oid == SqlType::VARCHAR.oid => format!("({})::text", column.name),
+        Some(column) => column.name.clone(),
+        None => "ctid".to_owned(),
+    })
+}
+
+/// Adds one node for a sequential scan and the filters above it, of which the topmost is at `place`.
+pub(super) fn explain_filtered_scan(
+    scan: &Scan,
+    conditions: &[&Expr],
+    place: usize,
+    depth: usize,
+    shown: &mut ExplainOutput<'_>,
+) {
+    shown.operator(depth, scan_name(scan, Name::new("Seq Scan")), place);
+    let mut parts = Vec::new();
+    conditions.iter().for_each(|condition| Expr::clone(condition).collect_conjuncts(&mut parts));
+    if let Some(all) = Expr::from_conjuncts(parts) {
+        shown.filter(filter_text(&all, scan), place);
+    }
+}
+
 /// Adds the node of a table scan.
 pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
     let fallback = shown.used_fallback(scan, place);
@@ -114,7 +139,7 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
     // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
     let is_enforced = path.index().is_some() && fallback.is_none();
     if let Some(filter) = if is_enforced { &scan.remaining_filter } else { &scan.filter } {
-        shown.filter(filter.to_text(&names), place);
+        shown.filter(filter_text(filter, scan), place);
     }
     match fallback {
         Some(_) => shown.detail("Fallback From", Value::Text(way(&scan.access))),

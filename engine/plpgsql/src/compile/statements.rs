@@ -169,6 +169,11 @@ impl Compiler<'_> {
             match item.as_str() {
                 "pg_context" => self.command(Command::CallStack(value)),
                 "pg_exception_context" => self.command(Command::ExceptionContext(value)),
+                // The item's name is followed by its value, which is known here.
+                "pg_routine_oid" => {
+                    let oid = self.routine.map_or(0, |routine| routine.oid);
+                    self.emit(Op::Diagnostic(format!("{item} {oid}").into(), value))
+                }
                 item => self.emit(Op::Diagnostic(item.into(), value)),
             };
             self.assign(target, Source::Value(value));

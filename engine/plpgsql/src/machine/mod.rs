@@ -337,6 +337,9 @@ impl Frame {
                 let count = i64::try_from(self.row_count).unwrap_or(i64::MAX);
                 self.set_temporary(*slot, Datum::Int8(count), SqlType::INT8);
             }
+            Op::Diagnostic(item, slot) if let Some(oid) = item.strip_prefix("pg_routine_oid ") => {
+                self.set_temporary(*slot, Datum::Oid(oid.parse().unwrap_or_default()), SqlType::OID);
+            }
             Op::Diagnostic(item, slot) => {
                 self.set_temporary(*slot, self.stacked_diagnostic(item)?, SqlType::TEXT)
             }

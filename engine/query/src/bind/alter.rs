@@ -6,7 +6,7 @@ use sextant_parser::ast;
 use sextant_values::cast::Context;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::{Binder, ResolvedType, Scope, TypedExpr};
+use super::{Binder, ResolvedType, TypedExpr};
 
 fn mismatch(message: String) -> SqlError {
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
@@ -24,7 +24,7 @@ impl Binder<'_> {
         let ResolvedType { ty: to, user_type: user } = to;
         let to = *to;
         let column = &table.columns[n];
-        let scope = Scope::for_table(table, &table.name);
+        let scope = self.scope_of_stored_row(table, &table.name)?;
         let subqueries = self.subqueries.len();
         self.no_aggregate = "aggregate functions are not allowed in transform expressions";
         let value = match using {

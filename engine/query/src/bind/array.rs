@@ -155,6 +155,10 @@ impl Binder<'_> {
             let index = self.expr(index, scope)?;
             return self.call("_coordinate", vec![array, index]);
         }
+        if let (oids::BOX, [Subscript::Index(index)]) = (array.ty.oid, subscripts) {
+            let index = self.expr(index, scope)?;
+            return self.call("_corner", vec![array, index]);
+        }
         let Some(element) = array.ty.element() else {
             let message = format!(
                 "cannot subscript type {} because it does not support subscripting",

@@ -278,6 +278,17 @@ impl Binder<'_> {
             let value = TypedExpr::new(self.part_value(value, SqlType::TEXT, name, seen)?, SqlType::TEXT);
             return Ok(self.call("_hstore_assign", vec![base, key, value])?.expr);
         }
+        if let (oids::POINT, [Subscript::Index(index)], []) = (array.oid, subscripts, rest) {
+            let index = match seen {
+                Some((target, dml_scope)) => {
+                    let index = self.expr(index, &dml_scope.scope)?;
+                    TypedExpr::new(dml_scope.to_runtime_row(target, index.expr), index.ty)
+                }
+                None => self.expr(index, &Scope::default())?,
+            };
+            let value = TypedExpr::new(self.part_value(value, SqlType::FLOAT8, name, seen)?, SqlType::FLOAT8);
+            return Ok(self.call("_with_coordinate", vec![base, index, value])?.expr);
+        }
         let Some(element) = array.element() else {
             let message = format!(
                 "cannot subscript type {} because it does not support subscripting",

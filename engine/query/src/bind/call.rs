@@ -4,6 +4,7 @@ use sextant_catalog::{Extension, Relation};
 use sextant_expr::aggregates::WindowFunction;
 use sextant_expr::{Arm, Call, Expr, FunctionImpl, SimpleCase, aggregates};
 use sextant_parser::ast::{Argument, FunctionCall, SpecialCallSyntax};
+use sextant_parser::build;
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin};
@@ -71,6 +72,13 @@ impl Binder<'_> {
         if let Some(over) = &call.over {
             refuse_names(call)?;
             return self.call_with_over(call, over, scope);
+        }
+        if matches!(name, "pg_restore_relation_stats" | "pg_restore_attribute_stats") && !call.variadic {
+            let pairs = build::builtin_call(
+                "json_build_object",
+                call.args.iter().map(|arg| arg.value.clone()).collect(),
+            );
+            return self.expr(&build::builtin_call(&format!("_{name}"), vec![pairs]), scope);
         }
         let is_aggregate = !aggregates::overloads(name).is_empty();
         let is_bare = call.args.is_empty() && call.within_group.is_empty();
@@ -182,6 +190,18 @@ impl Binder<'_> {
     fn call_variadic(&mut self, name: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let mut types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
         let Some(last) = types.last_mut() else { return self.call(name, args) };
+        // A literal takes the array type of the parameter, unless the function accepts any type.
+        if last.oid == oids::UNKNOWN
+            && let Ok(call) = sextant_functions::find(name, &args.iter().map(|a| a.ty).collect::<Vec<_>>())
+            && let Some(array) = call
+                .function
+                .args
+                .last()
+                .filter(|ty| ty.category() != TypeCategory::Pseudo)
+                .and_then(|ty| ty.array())
+        {
+            *last = array;
+        }
         let Some(element) = last.element() else {
             let message = "VARIADIC argument must be an array";
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
@@ -207,6 +227,13 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         let ResolvedBuiltin { function, mut types, result } = call;
         self.use_builtin(function.name, function.args);
+        if function.name == "jsonb_populate_record_valid"
+            && self.check_input_fields(TypedExpr::new(Expr::Column(0), types[0]))?.expr != Expr::Column(0)
+        {
+            return Err(SqlError::unsupported(
+                "jsonb_populate_record_valid for a row with fields of a domain",
+            ));
+        }
         // These functions accept values of any type, so they cannot give a parameter one.
         if matches!(function.name, "concat" | "concat_ws") {
             for (n, arg) in args.iter().enumerate().filter(|(_, arg)| arg.ty.oid == oids::UNKNOWN) {

@@ -35,11 +35,8 @@ impl Binder<'_> {
     /// Fails with 42501 if the target of a statement is a system relation.
     pub(super) fn refuse_catalog_write(&self, target: &ObjectName) -> SqlResult<()> {
         let target = self.local_relation_name(target)?;
-        let (schema, name) = (target.schema(), target.name());
-        let found = sextant_system_views::find(schema, name);
-        let Some(relation) = found.filter(|_| self.recorded_relation(schema, name).is_none()) else {
-            return Ok(());
-        };
+        let Some(relation) = self.system_relation(target) else { return Ok(()) };
+        let name = relation.name;
         if self.session.is_some() && relation.oid < FIRST_SYSTEM_VIEW_OID {
             return Err(SqlError::new(
                 sqlstate::INSUFFICIENT_PRIVILEGE,

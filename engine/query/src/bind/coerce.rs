@@ -9,8 +9,8 @@ use sextant_session::parse::refuse_reserved_names;
 use sextant_values::cast::Context;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, cast, decode_text, oids,
-    sqlstate,
+    Collation, Datum, PostgresVersion, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog,
+    TypeCategory, cast, decode_text, oids, sqlstate,
 };
 
 use super::operands::NodeKey;
@@ -83,9 +83,23 @@ impl Binder<'_> {
                 Ok(made)
             };
         }
+        // These casts are not listed as built in, so that users' casts between the types keep working.
+        let (from, is_explicit) = (typed.ty, context == Context::Explicit);
+        let is_integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
+        if is_explicit && is_integer(from) && to.oid == oids::BYTEA {
+            return self.call(&format!("_{}_to_bytea", from.catalog_name()), vec![typed]);
+        }
+        if is_explicit && from.oid == oids::BYTEA && is_integer(to) {
+            return self.call(&format!("_bytea_to_{}", to.catalog_name()), vec![typed]);
+        }
         match cast::context(typed.ty, to) {
             Some(needed) if needed <= context => {
                 self.use_builtin_cast(typed.ty, to);
+                let is_scalar = matches!(to.category(), TypeCategory::Number | TypeCategory::Boolean);
+                let passes_null = from.oid == oids::JSONB
+                    && is_scalar
+                    && self.catalog_snapshot.follows(PostgresVersion::V18);
+                let typed = if passes_null { self.call("_jsonb_unless_null", vec![typed])? } else { typed };
                 let is_converted = typed.ty.oid != to.oid;
                 let typed = self.convert_with_enum(typed, to, context == Context::Explicit)?;
                 if is_converted { self.check_input_fields(typed) } else { Ok(typed) }
@@ -437,7 +451,8 @@ impl Binder<'_> {
                     self.type_display_name(ty)
                 );
                 let error = SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
-                    .hint("You will need to rewrite or cast the expression.");
+                    .hint("You will need to rewrite or cast the expression.")
+                    .routine("transformAssignedExpr");
                 Err(self.with_position(error, at))
             }
             Err(e) => Err(e),

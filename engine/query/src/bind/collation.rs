@@ -80,7 +80,7 @@ pub(super) fn lookup_collation(
     };
     for namespace in namespaces {
         if namespace == PG_CATALOG
-            && let Some(found) = known::by_name(bare)
+            && let Some(found) = known::by_name(bare).filter(|found| view.follows(found.first_version()))
         {
             return known(found.oid);
         }

@@ -8,7 +8,7 @@ use sextant_catalog::{
 use sextant_expr::immutable::{DETACHED_SESSION, index_expr_tree};
 use sextant_expr::{DomainConstraints, Expr, depends_on_settings};
 use sextant_parser::ast;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, TypedExpr};
 
@@ -92,10 +92,20 @@ impl Binder<'_> {
             ..RowConstraints::default()
         };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
-            rules.generated_columns.push((n, self.bind_stored_generation_expr(table, column)?));
+            // A virtual column is computed here only so that its NOT NULL constraint can be checked.
+            let is_needed = column.not_null || !self.catalog_snapshot.is_virtual_column(table, n);
+            let value = if is_needed {
+                self.bind_stored_generation_expr(table, column)?
+            } else {
+                Expr::Const(Datum::Null)
+            };
+            rules.generated_columns.push((n, value));
         }
         rules.domain_columns = self.column_domains(table)?;
         for check in &table.checks {
+            if !check.valid && !self.catalog_snapshot.is_enforced(check.oid) {
+                continue;
+            }
             rules.checks.push(BoundCheck {
                 name: check.name.clone(),
                 condition: self.bind_stored_check(table, check)?,
@@ -184,7 +194,8 @@ impl Binder<'_> {
     /// Binds the condition of a CHECK constraint.
     pub fn bind_check_condition(&mut self, table: &TableInfo, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
-        let typed = self.expr(condition, &Scope::for_table(table, &table.name))?;
+        let scope = self.scope_of_stored_row(table, &table.name)?;
+        let typed = self.expr(condition, &scope)?;
         let condition = self.condition(typed, "CHECK")?;
         self.reject_subqueries_and_params(subqueries, &condition, "check constraint")?;
         Ok(condition)
@@ -244,6 +255,7 @@ impl Binder<'_> {
         let (bound, _) = self.bind_row_expression(expr, &Scope::for_table(table, &table.name))?;
         self.reject_subqueries_and_params(subqueries, &bound, "index expression")?;
         refuse_mutable(&bound, "index expression")?;
+        self.refuse_virtual_columns(table, &bound, "indexes")?;
         formula(&self.catalog_snapshot, table, &self.key_text(table, expr)?, &bound)
     }
 
@@ -256,6 +268,7 @@ impl Binder<'_> {
         let bound = self.condition(typed, "WHERE")?;
         self.reject_subqueries_and_params(subqueries, &bound, "index predicate")?;
         refuse_mutable(&bound, "index predicate")?;
+        self.refuse_virtual_columns(table, &bound, "indexes")?;
         formula(&self.catalog_snapshot, table, &self.key_text(table, expr)?, &bound)
     }
 
@@ -269,6 +282,7 @@ impl Binder<'_> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(expr, &Scope::for_table(table, &table.name))?;
         let bound = self.condition(typed, "PUBLICATION WHERE")?;
+        self.refuse_virtual_columns(table, &bound, "row filters")?;
         if self.reject_subqueries_and_params(subqueries, &bound, "row filter").is_err() {
             return invalid(
                 "Only columns, constants, built-in operators, built-in data types, built-in collations, and immutable built-in functions are allowed.",

@@ -29,6 +29,7 @@ impl Scope {
             is_qualified_only: false,
             is_function_value: false,
             target_use: None,
+            virtual_value: None,
             domain: ValueDomain::Base,
         };
         Scope { columns: vec![value], ..Scope::default() }

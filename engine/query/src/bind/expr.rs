@@ -162,6 +162,18 @@ impl Binder<'_> {
     }
 
     fn column(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
+        // SYSTEM_USER is no reserved word, because version 15 allows it as a name.
+        self.column_or_variable(names, scope).or_else(|error| match names {
+            [name]
+                if name == "system_user" && error.sqlstate == sextant_values::sqlstate::UNDEFINED_COLUMN =>
+            {
+                self.call(name, Vec::new())
+            }
+            _ => Err(error),
+        })
+    }
+
+    fn column_or_variable(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         if self.variables.is_none() {
             return self.column_of_rows(names, scope);
         }
@@ -189,11 +201,11 @@ impl Binder<'_> {
             match scope.resolve_column(table, column) {
                 Ok(n) => {
                     binder.note_column(&scope.columns[n]);
-                    binder.column_in_reported_version(scope, n)
+                    Ok(scope.column_ref(n))
                 }
                 Err(error) => match binder
                     .system_column((table, column), scope)
-                    .or_else(|| binder.later_catalog_column((table, column), scope))
+                    .or_else(|| scope.unlisted_column(table, column).map(Ok))
                 {
                     Some(found) => found,
                     None => binder.resolve_outer_or_whole_row((table, column), scope, error),

@@ -108,7 +108,20 @@ impl Binder<'_> {
                 }
                 let (rel, scope) = self.named((&relation.name, relation.only), alias.as_ref(), locks)?;
                 match sample {
-                    Some(sample) => Ok((self.sample_below_policies(rel, sample)?, scope)),
+                    Some(sample) => {
+                        let is_table = scope
+                            .columns
+                            .first()
+                            .is_some_and(|first| self.catalog_snapshot.table(first.item_oid).is_some());
+                        let rel = match rel {
+                            // The projection computes the table's virtual columns.
+                            Rel::Project(rows, columns) if is_table => {
+                                Rel::Project(Box::new(self.sample_below_policies(*rows, sample)?), columns)
+                            }
+                            rel => self.sample_below_policies(rel, sample)?,
+                        };
+                        Ok((rel, scope))
+                    }
                     None => Ok((rel, scope)),
                 }
             }
@@ -123,6 +136,12 @@ impl Binder<'_> {
                         sextant_system_views::relation_of_function(name.schema(), name.name())
                 {
                     return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias);
+                }
+                if let ([(function, _)], false) = (&functions[..], *ordinality)
+                    && let ExprKind::Call(call) = &function.kind
+                    && let Some(found) = self.statement_statistics(call)?
+                {
+                    return aliased(found, alias);
                 }
                 if let ([(function, _)], false, []) = (&functions[..], *ordinality, &columns[..])
                     && let ExprKind::Json(call) = &function.kind
@@ -367,6 +386,7 @@ impl Binder<'_> {
                 is_qualified_only: false,
                 is_function_value: false,
                 target_use: None,
+                virtual_value: None,
                 domain,
             };
             scope.columns.push(column);
@@ -409,9 +429,7 @@ impl Binder<'_> {
             return aliased(given, alias);
         }
         let local = self.local_relation_name(name)?;
-        if self.recorded_relation(local.schema(), local.name()).is_none()
-            && let Some(relation) = sextant_system_views::find(local.schema(), local.name())
-        {
+        if let Some(relation) = self.system_relation(local) {
             let locked = locks.lock_for(shown).and_then(|locking| relation.with_locking(locking));
             if locked.is_none() {
                 locks.refuse(shown, "a system catalog")?;
@@ -492,7 +510,8 @@ impl Binder<'_> {
         let table = self.resolve_table(name, lock)?;
         self.use_relation(table.oid, read_privileges(is_locked));
         if table.is_foreign {
-            return self.foreign_rows(&table, shown, locks);
+            let (rel, scope) = self.foreign_rows(&table, shown, locks)?;
+            return Ok((self.with_virtual_values(rel, &table)?, scope));
         }
         let secured = table.clone();
         let parts =
@@ -517,21 +536,27 @@ impl Binder<'_> {
                 }
             }
         };
-        Ok((self.apply_row_security(rel, &secured, is_locked)?, scope))
+        let rel = self.apply_row_security(rel, &secured, is_locked)?;
+        Ok((self.with_virtual_values(rel, &secured)?, scope))
     }
 }
 
-fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &str) -> (Rel, Scope) {
-    let column = |(n, (name, ty)): (usize, &(&str, SqlType))| ScopeColumn {
+pub(super) fn of_system(
+    relation: &'static SystemRelation,
+    view: &CatalogSnapshot,
+    table: &str,
+) -> (Rel, Scope) {
+    let column = |(n, (_, ty)): (usize, &(&str, SqlType))| ScopeColumn {
         table_alias: table.to_owned(),
-        name: (*name).to_owned(),
+        name: super::system_relations::scope_name(relation, n),
         ty: *ty,
         table_oid: relation.oid,
         item_oid: relation.oid,
         attnum: n as i16 + 1,
-        is_qualified_only: false,
+        is_qualified_only: n >= relation.listed_width(),
         is_function_value: false,
         target_use: None,
+        virtual_value: None,
         domain: ValueDomain::Unknown,
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
@@ -635,6 +660,7 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
         is_qualified_only: false,
         is_function_value: false,
         target_use: None,
+        virtual_value: None,
         domain: ValueDomain::Unknown,
     };
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
@@ -662,6 +688,7 @@ pub(super) fn scope_from_columns(
         is_qualified_only: false,
         is_function_value: false,
         target_use: None,
+        virtual_value: None,
         domain: domains.get(n).copied().unwrap_or_default(),
     });
     Scope { columns: columns.collect(), ..Scope::default() }

@@ -207,31 +207,39 @@ impl Binder<'_> {
         grouping.apply(rel, calls, &scope)
     }
 
+    /// Returns the columns of the primary key that determines a column, if its relation has one that is checked at once.
+    fn primary_key_columns(&self, column: &super::ScopeColumn) -> Option<Vec<usize>> {
+        if column.table_oid < sextant_catalog::FIRST_USER_OID {
+            let version = self.catalog_version().unwrap_or_default();
+            return sextant_system_views::by_oid(version, column.item_oid)?.primary_key();
+        }
+        let key = self.catalog_snapshot.table(column.table_oid)?.primary_key()?;
+        key.is_always_unique().then(|| key.plain_columns())?
+    }
+
     /// Adds, as extra keys, the referenced columns that are functionally dependent on a grouped primary key.
     fn add_dependent(&self, grouping: &mut Grouping, columns: &[usize], scope: &Scope) {
         for n in columns.iter().copied() {
             let column = &scope.columns[n];
-            let Some(key) = self.catalog_snapshot.table(column.table_oid).and_then(|t| t.primary_key())
-            else {
-                continue;
-            };
-            if !key.is_always_unique() {
-                continue;
-            }
-            let is_grouped = |part: &sextant_catalog::IndexColumn| {
+            let Some(key) = self.primary_key_columns(column) else { continue };
+            let is_grouped = |part: &usize| {
                 grouping.keys.iter().enumerate().any(|(at, (key, _))| match key {
                     Expr::Column(k) => {
                         let other = &scope.columns[*k];
                         other.table_alias == column.table_alias
-                            && part.column() == usize::try_from(other.attnum - 1).ok()
+                            && Some(*part) == usize::try_from(other.attnum - 1).ok()
                             && grouping.sets.iter().all(|set| set.contains(&at))
                     }
                     _ => false,
                 })
             };
             let is_there = grouping.keys.iter().any(|(e, _)| *e == Expr::Column(n));
-            if !is_there && key.columns.iter().all(is_grouped) {
-                self.note(sextant_catalog::ViewReference::CONSTRAINT.to_owned(), key.oid);
+            if !is_there && key.iter().all(is_grouped) {
+                if let Some(key) =
+                    self.catalog_snapshot.table(column.table_oid).and_then(|table| table.primary_key())
+                {
+                    self.note(sextant_catalog::ViewReference::CONSTRAINT.to_owned(), key.oid);
+                }
                 // The column has one value per group, so its collation does not matter.
                 grouping.keys.push((Expr::Column(n), column.ty.for_equality_comparison()));
                 let at = grouping.keys.len() - 1;

@@ -191,6 +191,7 @@ pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
         is_qualified_only: true,
         is_function_value: false,
         target_use: None,
+        virtual_value: None,
         domain: ValueDomain::Base,
     }
 }

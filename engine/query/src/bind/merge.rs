@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sextant_catalog::{PrivilegeSet, TableInfo};
+use sextant_catalog::{PrivilegeSet, Relation, TableInfo, TriggerFiringTime};
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_parser::ast;
 use sextant_planner::SemiJoinRecheck;
+use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::assign::DmlScope;
@@ -19,7 +20,7 @@ use super::partition::LeafTables;
 use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
 use super::write_guards::{Write, WriteGuards};
-use super::{Binder, RowSecurityChecks};
+use super::{Binder, BoundCheck, PolicyCheck, RowSecurityChecks};
 
 #[derive(Debug)]
 pub struct BoundMerge {
@@ -32,6 +33,21 @@ pub struct BoundMerge {
     pub returning: Returning,
     /// Present if a clause applies to target rows without a source row.
     pub source_presence: Option<SourcePresence>,
+}
+
+/// [`BoundMerge`] was released without the check options of views. They are among the checks of inserted rows, and their names begin
+/// with a character that no policy's name has.
+const VIEW_CHECK: char = '\0';
+
+impl BoundMerge {
+    /// Removes and returns the check options of the target views.
+    pub fn take_view_checks(&mut self) -> Vec<BoundCheck> {
+        let view_of = |check: &PolicyCheck| Some(check.name.as_deref()?.strip_prefix(VIEW_CHECK)?.to_owned());
+        let marked = self.policy_checks.inserted_row_checks.extract_if(.., |check| view_of(check).is_some());
+        marked
+            .filter_map(|check| Some(BoundCheck { name: view_of(&check)?, condition: check.condition }))
+            .collect()
+    }
 }
 
 /// Tells whether a joined row of MERGE has a source row.
@@ -72,24 +88,31 @@ impl Binder<'_> {
         refuse_unreachable(&merge.whens)?;
         let alias = merge.alias.as_ref().map(|alias| alias.name.as_str());
         let needs = merge.whens.iter().fold(PrivilegeSet::NONE, |all, when| all | needs(&when.action));
-        let mut target = self.target_for(&merge.table.name, alias, DmlKind::Update, needs)?;
+        let writes_values = !(needs & (PrivilegeSet::INSERT | PrivilegeSet::UPDATE)).is_empty();
+        if let Some(Relation::View(view)) = self.find_relation(&merge.table.name)? {
+            self.refuse_merge_with_redirection(view.oid)?;
+        }
+        let locked = self.table_locks.len();
+        let verb = if writes_values { DmlKind::Update } else { DmlKind::Delete };
+        let mut target = self.target_for(&merge.table.name, alias, verb, needs)?;
+        if target.is_view() {
+            let mut stack =
+                self.table_locks[locked..].iter().filter(|(_, lock)| *lock == TableLock::RowExclusive);
+            stack.try_for_each(|(oid, _)| self.refuse_merge_with_redirection(*oid))?;
+        }
         if target.table.is_foreign {
             let message = format!("cannot execute MERGE on relation \"{}\"", target.table.name);
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail("This operation is not supported for foreign tables."));
         }
         target.apply_only(merge.table.only);
-        if target.is_view() {
-            let message = format!("cannot execute MERGE on relation \"{}\"", target.name);
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
-                .detail("This operation is not supported for views."));
-        }
+        let shown = alias.unwrap_or(merge.table.name.name());
         let (source, columns) = self.from(
             std::slice::from_ref(&merge.source),
             &Locks::none().with_system_columns(self.uses_system_columns),
         )?;
-        if columns.columns.iter().any(|column| column.table_alias == target.alias) {
-            let message = format!("name \"{}\" specified more than once", target.alias);
+        if columns.columns.iter().any(|column| column.table_alias == shown) {
+            let message = format!("name \"{shown}\" specified more than once");
             return Err(SqlError::new(sqlstate::DUPLICATE_ALIAS, message)
                 .detail("The name is used both as MERGE target table and data source."));
         }
@@ -137,10 +160,18 @@ impl Binder<'_> {
             both.scope.nullable_tables.extend(sources);
         }
         let returning = self.returning((&merge.returning_names, &merge.returning), &target, &both, true)?;
-        let WriteGuards { row_filter, policy_checks, .. } =
+        let WriteGuards { row_filter, mut policy_checks, view_checks } =
             self.guard_write(&target, Write::Merge { has_returning: !merge.returning.is_empty() })?;
+        let marked = |check: BoundCheck| PolicyCheck {
+            name: Some(format!("{VIEW_CHECK}{}", check.name)),
+            condition: check.condition,
+        };
+        policy_checks.inserted_row_checks.extend(view_checks.into_iter().map(marked));
         let is_outer = merge.whens.iter().any(|when| !when.matched && !when.by_source);
+        // A row outside a view is no target row, so the view's condition applies before the join.
+        let in_view = row_filter.unprotected_and(None);
         let rows = self.rows_to_change(&target, &row_filter);
+        let rows = in_view.into_iter().fold(rows, |rows, condition| Rel::Filter(Box::new(rows), condition));
         let source_presence = merge
             .whens
             .iter()
@@ -157,7 +188,8 @@ impl Binder<'_> {
                 true => Some(part),
                 false => semi_joins.add(Some(part), &mut |column| column),
             });
-        let condition = row_filter.levels_and(Expr::from_conjuncts(rechecked.collect()));
+        let condition =
+            row_filter.levels_and(row_filter.unprotected_and(Expr::from_conjuncts(rechecked.collect())));
         let found = TargetRowSource::Joined {
             rel: if source_presence.is_some() {
                 all_target_rows(rows, source, on, is_outer)
@@ -180,6 +212,24 @@ impl Binder<'_> {
             returning,
             source_presence,
         })
+    }
+
+    /// Refuses a relation on the way to the target whose rules or INSTEAD OF triggers would have to take the write.
+    fn refuse_merge_with_redirection(&self, oid: u32) -> SqlResult<()> {
+        let view = &self.catalog_snapshot;
+        let detail = if !view.rules_on(oid).is_empty() {
+            "MERGE is not supported for relations with rules."
+        } else if view.triggers_on(oid).iter().any(|trigger| trigger.time == TriggerFiringTime::Instead) {
+            "MERGE is not supported for views with INSTEAD OF triggers."
+        } else {
+            return Ok(());
+        };
+        let name = view.relation(oid).map_or("", |relation| relation.name().1);
+        Err(SqlError::new(
+            sqlstate::FEATURE_NOT_SUPPORTED,
+            format!("cannot execute MERGE on relation \"{name}\""),
+        )
+        .detail(detail))
     }
 
     fn merge_action(

@@ -30,6 +30,8 @@
 //! | `late` | tables that are locked and bound when a row first needs them |
 //! | `trigger`, `system_trigger` | triggers |
 //! | `constraints` | generated columns, CHECK constraints and index expressions |
+//! | `virtual_columns` | generated columns that are computed when they are read |
+//! | `system_relations` | the version of PostgreSQL whose system relations a name refers to |
 //! | `alter` | expressions that ALTER TABLE evaluates for existing rows |
 //! | `rule` | actions of rules (CREATE RULE) |
 //! | `view`, `view_stack`, `below_views`, `view_rows` | writes through views, and reads of views |
@@ -88,7 +90,6 @@ mod key_body;
 mod key_text;
 mod known_result;
 mod late;
-mod later_columns;
 mod local_names;
 mod locking;
 mod merge;
@@ -127,6 +128,7 @@ mod set_returning;
 mod sql_json;
 pub mod subquery;
 mod system_columns;
+mod system_relations;
 mod system_trigger;
 mod table_constructs;
 mod trigger;
@@ -140,6 +142,7 @@ mod verify;
 mod view;
 mod view_rows;
 mod view_stack;
+mod virtual_columns;
 mod volatile_conditions;
 mod window;
 mod with;
@@ -259,6 +262,8 @@ pub struct ScopeColumn {
     /// For a column of the relation that the statement modifies, the entry in the required privileges that records its use.
     target_use: Option<usize>,
     domain: ValueDomain,
+    /// The value of a virtual generated column, where the row does not hold it.
+    virtual_value: Option<Arc<virtual_columns::VirtualValue>>,
 }
 
 /// The columns of an input row, in order.

@@ -11,7 +11,10 @@ use super::{Binder, TypedExpr};
 enum ArgumentDefault {
     /// The argument is required.
     Required,
+    /// Another overload lacks the argument and those after it.
+    Optional,
     Zero,
+    One,
     True,
     False,
     /// The untyped literal `{}`.
@@ -26,6 +29,9 @@ const PATH: &[(&str, ArgumentDefault)] = &[
     ("vars", ArgumentDefault::Empty),
     ("silent", ArgumentDefault::False),
 ];
+
+const STRIP_NULLS: &[(&str, ArgumentDefault)] =
+    &[("target", ArgumentDefault::Required), ("strip_in_arrays", ArgumentDefault::Optional)];
 
 /// The built-in functions that have named parameters, with each parameter's default.
 const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
@@ -107,6 +113,18 @@ const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
             ("insert_after", ArgumentDefault::False),
         ],
     ),
+    ("random", &[("min", ArgumentDefault::Required), ("max", ArgumentDefault::Required)]),
+    ("random_normal", &[("mean", ArgumentDefault::Zero), ("stddev", ArgumentDefault::One)]),
+    (
+        "array_sort",
+        &[
+            ("array", ArgumentDefault::Required),
+            ("descending", ArgumentDefault::Optional),
+            ("nulls_first", ArgumentDefault::Optional),
+        ],
+    ),
+    ("json_strip_nulls", STRIP_NULLS),
+    ("jsonb_strip_nulls", STRIP_NULLS),
     ("parse_ident", &[("str", ArgumentDefault::Required), ("strict", ArgumentDefault::True)]),
 ];
 
@@ -116,8 +134,9 @@ fn parameters(name: &str) -> Option<&'static [(&'static str, ArgumentDefault)]> 
 
 fn value(absent: ArgumentDefault) -> Option<TypedExpr> {
     match absent {
-        ArgumentDefault::Required => None,
+        ArgumentDefault::Required | ArgumentDefault::Optional => None,
         ArgumentDefault::Zero => Some(constant(Datum::Int4(0), SqlType::INT4)),
+        ArgumentDefault::One => Some(constant(Datum::Int4(1), SqlType::INT4)),
         ArgumentDefault::True => Some(constant(Datum::Bool(true), SqlType::BOOL)),
         ArgumentDefault::False => Some(constant(Datum::Bool(false), SqlType::BOOL)),
         ArgumentDefault::Empty => Some(constant(Datum::text("{}"), SqlType::UNKNOWN)),
@@ -158,6 +177,11 @@ impl Binder<'_> {
             if place.replace(arg).is_some() {
                 return Err(undefined());
             }
+        }
+        while matches!(places.last(), Some(None))
+            && matches!(parameters[places.len() - 1].1, ArgumentDefault::Optional)
+        {
+            places.pop();
         }
         let filled =
             places.into_iter().zip(parameters).map(|(place, (_, absent))| place.or_else(|| value(*absent)));

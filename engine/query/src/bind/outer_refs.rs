@@ -418,7 +418,7 @@ impl Binder<'_> {
             .ne(shape.fields.iter().map(|field| &field.name))
             .then(|| Arc::new(names.cloned().collect()));
         let typed = |expr| Some(TypedExpr { column_aliases, ..TypedExpr::new(expr, ty) });
-        let fields = columns.iter().map(|(n, _)| Expr::Column(*n)).collect();
+        let fields = columns.iter().map(|(n, _)| scope.column_ref(*n).expr).collect();
         let row = Expr::Row(Arc::new(shape), fields);
         if !scope.nullable_tables.iter().any(|left_out| left_out == table) {
             return typed(row);

@@ -160,7 +160,13 @@ impl Binder<'_> {
             // qualified name.
             let is_later =
                 Overload::cast_function(name, given).is_none() && is_later_addition(name, &builtin.types);
-            let yields = is_later && is_recorded && resolve(candidates, given).is_ok();
+            let is_newer_than_volume = || {
+                !self
+                    .catalog_snapshot
+                    .follows(sextant_functions::procedures::first_version(name, &builtin.types))
+            };
+            let yields =
+                is_later && (is_recorded || is_newer_than_volume()) && resolve(candidates, given).is_ok();
             // In a definition that also calls it, an overload for domains would hide the built-in function.
             let has_twin = candidates.iter().any(|one| {
                 one.base_oids().eq(builtin.types.iter().map(|ty| ty.oid))

@@ -234,7 +234,7 @@ impl Binder<'_> {
         }
         let (expr, shown) = condition.definition.policy_condition()?;
         self.with_recorded_names(condition, |binder| {
-            let mut scope = Scope::for_table(table, shown);
+            let mut scope = binder.scope_of_stored_row(table, shown)?;
             scope.lacks_table_oid = true;
             binder.apply_recorded_column_names(table.oid, &mut scope);
             // A policy needs no column privileges on its own table.

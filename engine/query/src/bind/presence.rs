@@ -58,7 +58,9 @@ impl Binder<'_> {
         let is_never_null = |column: &ScopeColumn| {
             let stored =
                 self.catalog_snapshot.table(column.table_oid).zip(usize::try_from(column.attnum - 1).ok());
-            stored.and_then(|(table, n)| table.columns.get(n)).is_some_and(|column| column.not_null)
+            stored.is_some_and(|(table, n)| {
+                n < table.columns.len() && self.catalog_snapshot.has_valid_not_null(table, n)
+            })
         };
         let mut tables: Vec<String> = scope.columns.iter().map(|column| column.table_alias.clone()).collect();
         tables.dedup();

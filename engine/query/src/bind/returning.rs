@@ -84,17 +84,20 @@ impl Binder<'_> {
                 scope.columns.push(ScopeColumn {
                     table_alias: name.clone(),
                     is_qualified_only: true,
+                    virtual_value: None,
                     ..column.clone()
                 });
-                let mut value = target.over_table(Expr::Column(n));
+                let computed = column.virtual_value.as_ref().map(|value| value.at(n));
+                let is_computed = target.is_view() || computed.is_some();
+                let mut value = target.over_table(computed.unwrap_or(Expr::Column(n)));
                 value.shift_columns(&|n| first + n);
-                // The expression of a view's column need not be NULL for a row of NULLs.
+                // The expression of a computed column need not be NULL for a row of NULLs.
                 let is_there = Expr::Compare(
                     Comparison::Ne,
                     SqlType::TEXT,
                     Box::new((action.clone(), Expr::Const(Datum::text(absent_in)))),
                 );
-                added.push(if target.is_view() {
+                added.push(if is_computed {
                     Expr::Case(vec![(is_there, value)], Box::new(Expr::Const(Datum::Null)))
                 } else {
                     value

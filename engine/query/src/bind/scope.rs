@@ -20,6 +20,7 @@ impl ScopeColumn {
             is_qualified_only: true,
             is_function_value: false,
             target_use: None,
+            virtual_value: None,
             domain: ValueDomain::Base,
         }
     }
@@ -43,6 +44,7 @@ impl Scope {
             is_qualified_only: c.dropped,
             is_function_value: false,
             target_use: None,
+            virtual_value: None,
             domain: ValueDomain::declared(c.declared.as_deref()),
         });
         Scope { columns: columns.collect(), ..Scope::default() }
@@ -119,6 +121,8 @@ impl Scope {
 
     /// Returns a typed reference to column `n`.
     pub fn column_ref(&self, n: usize) -> TypedExpr {
-        TypedExpr::new(Expr::Column(n), self.columns[n].ty).with_domain(self.columns[n].domain)
+        let column = &self.columns[n];
+        let value = column.virtual_value.as_ref().map_or(Expr::Column(n), |value| value.at(n));
+        TypedExpr::new(value, column.ty).with_domain(column.domain)
     }
 }

@@ -100,6 +100,7 @@ impl Binder<'_> {
                 is_qualified_only: merged,
                 is_function_value: is_one_row_type && is_scalar,
                 target_use: None,
+                virtual_value: None,
                 domain: column_domains.get(n).copied().unwrap_or(ValueDomain::Base),
             }
         };

@@ -210,8 +210,9 @@ impl Binder<'_> {
         for (value, name) in call.passing.iter().rev() {
             let value = self.expr(value, scope)?;
             if value.ty.category() == TypeCategory::DateTime {
-                return Err(SqlError::unsupported("a date or time in PASSING")
-                    .hint("Pass it as text, and call datetime() on the variable."));
+                let name = format!("{}{name}", sextant_values::functions::DATETIME_VARIABLE);
+                members.extend([TypedExpr::text_constant(&name), value]);
+                continue;
             }
             members.extend([TypedExpr::text_constant(name), value]);
         }

@@ -149,7 +149,12 @@ impl Binder<'_> {
             )));
         }
         let catalog = scope.columns[first].item_oid;
-        let columns = self.catalog_snapshot.query_layer().ok()?.relation_columns(catalog).unwrap_or_default();
+        let columns = self
+            .catalog_snapshot
+            .query_layer()
+            .ok()?
+            .relation_columns_in(self.catalog_version().unwrap_or_default(), catalog)
+            .unwrap_or_default();
         // The query may have given the columns other names.
         let place = |key: &&str| {
             let number = columns.iter().position(|(name, _)| name == key)? as i16 + 1;

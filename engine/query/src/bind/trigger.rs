@@ -236,9 +236,9 @@ impl Binder<'_> {
                         && info.events.contains(TriggerEventSet::UPDATE)
                 },
             );
-        for (n, value) in
-            self.without_recording_calls(|binder| binder.bind_row_constraints(table))?.generated_columns
-        {
+        for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
+            let value =
+                self.without_recording_calls(|binder| binder.bind_stored_generation_expr(table, column))?;
             for one in all.iter_mut().filter(|one| one.update_of_columns.contains(&n)) {
                 match may_change {
                     true => one.update_of_columns.clear(),
@@ -303,7 +303,10 @@ impl Binder<'_> {
     /// Binds a trigger's WHEN condition over OLD and NEW.
     pub fn bind_trigger_condition(&mut self, relation: u32, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
-        let scope = self.trigger_scope(relation);
+        let mut scope = self.trigger_scope(relation);
+        if let Some(table) = self.catalog_snapshot.table(relation).cloned() {
+            self.add_virtual_values(&mut scope, &table)?;
+        }
         // Reject `tableoid` on a partitioned table, because OLD and NEW do not identify their partition.
         let mut names_table = false;
         if self.catalog_snapshot.is_partitioned(relation) {

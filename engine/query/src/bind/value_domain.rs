@@ -174,9 +174,8 @@ impl Binder<'_> {
         let args = call.args.iter().map(|arg| &arg.value);
         let domain = |node: &ast::Expr| operand_domain(operands, node);
         match call.name.name() {
-            "array_agg" | "array_fill" | "trim_array" | "unnest" => {
-                self.common_element_domain(args.take(1), operands)
-            }
+            "array_agg" | "array_fill" | "array_reverse" | "array_sample" | "array_shuffle"
+            | "array_sort" | "trim_array" | "unnest" => self.common_element_domain(args.take(1), operands),
             "array_append" | "array_cat" | "array_prepend" | "array_remove" | "array_replace" => {
                 self.common_element_domain(args.filter(is_typed), operands)
             }

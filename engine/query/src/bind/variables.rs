@@ -138,6 +138,7 @@ impl Binder<'_> {
             is_qualified_only: false,
             is_function_value: false,
             target_use: None,
+            virtual_value: None,
             domain: ValueDomain::Unknown,
         });
         let scope = Scope { columns: columns.collect(), ..Scope::default() };

@@ -417,7 +417,7 @@ impl Binder<'_> {
         let table = self.resolve_table(name, TableLock::RowExclusive)?;
         let way = WritePath(vec![(self.use_target(table.oid, needs), None)]);
         let alias = shown.to_owned();
-        let mut scope = Scope::for_table(&table, &alias);
+        let mut scope = self.scope_of_stored_row(&table, &alias)?;
         self.apply_recorded_column_names(table.oid, &mut scope);
         scope.mark_as_target(way.named_target());
         let (name, whose) = (table.name.clone(), self.whose);

@@ -11,7 +11,7 @@ use sextant_session::Column;
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
-use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Collation, Datum, PostgresVersion, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::from::scope_from_columns;
 use super::locking::{Locks, is_hidden};
@@ -164,8 +164,7 @@ impl Binder<'_> {
         let found = self.find_relation(name)?;
         let common = !name.is_qualified() && self.is_cte(name.name());
         let local = self.local_relation_name(name)?;
-        let is_system = self.recorded_relation(local.schema(), local.name()).is_none()
-            && sextant_system_views::find(local.schema(), local.name()).is_some();
+        let is_system = self.system_relation(local).is_some();
         if common || is_system || matches!(found, Some(Relation::Sequence(_))) {
             return Ok(None);
         }
@@ -232,7 +231,8 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
 /// Replaces the row type of a system catalog, which the catalog cannot store, by `record`.
 fn storable_type(ty: SqlType) -> SqlType {
     let row = ty.element().unwrap_or(ty);
-    match sextant_system_views::all().any(|relation| relation.oid + ROW_TYPE_OID_OFFSET == row.oid) {
+    let relation = row.oid.checked_sub(ROW_TYPE_OID_OFFSET);
+    match relation.and_then(|oid| sextant_system_views::by_oid(PostgresVersion::LATEST, oid)).is_some() {
         true if ty.is_array() => SqlType::RECORD.array().unwrap_or(ty),
         true => SqlType::RECORD,
         false => ty,

@@ -205,7 +205,7 @@ impl Binder<'_> {
                 }
                 _ => {
                     let table = binder.resolve_table(name, TableLock::RowExclusive)?;
-                    let mut scope = Scope::for_table(&table, &shown);
+                    let mut scope = binder.scope_of_stored_row(&table, &shown)?;
                     if binder.uses_system_columns && verb != DmlKind::Insert {
                         scope.columns.push(id_column(&table, &shown));
                         if binder

@@ -396,7 +396,16 @@ impl Deparser<'_> {
     pub(super) fn sort_key(&mut self, key: &Term<'_>) {
         match &key.kind {
             Kind::Constant(value, _) => self.constant(value, key.ty, LiteralCast::Always),
-            Kind::Named(_) => self.write(key, true),
+            Kind::Named(named) => {
+                let own = self.column_name(named);
+                let hides = |(name, column): &(String, Option<ResolvedName>)| {
+                    Some(name) == own.as_ref() && column.as_ref() != Some(named)
+                };
+                let outer = self.is_qualified;
+                self.is_qualified |= self.unqualified_outputs.iter().any(hides);
+                self.write(key, true);
+                self.is_qualified = outer;
+            }
             kind => {
                 let is_call = match kind {
                     Kind::Call(_) | Kind::SpecialSyntax(..) => true,

@@ -56,6 +56,8 @@ pub(crate) struct Deparser<'a> {
     levels: Vec<QueryLevel>,
     /// Whether column references are qualified with their table names.
     is_qualified: bool,
+    /// The names of the outputs of a query without qualifiers, each with the column that it is. They hide columns in ORDER BY.
+    unqualified_outputs: Vec<(String, Option<relations::ResolvedName>)>,
     /// Whether untyped literals in the next select list keep the type `unknown`.
     leaves_open: bool,
     /// Whether nothing uses the column names of the current query, so that a column without a name needs no alias.
@@ -84,6 +86,7 @@ impl<'a> Deparser<'a> {
             indent: 0,
             levels: Vec::new(),
             is_qualified: true,
+            unqualified_outputs: Vec::new(),
             leaves_open: false,
             hides_names: false,
             is_flat: false,
@@ -123,7 +126,9 @@ pub(crate) fn view_query(
     let columns: Vec<String> = view.columns.iter().filter(|c| !c.dropped).map(|c| c.name.clone()).collect();
     let mut deparser = Deparser::new(cx, state, notes, style);
     let rows = ["old", "new"].map(|name| RangeEntry::row(name, view.oid, Vec::new()));
-    deparser.query(&query, Some(&columns), rows.into());
+    // From version 16 on, the query of a view has no such entries.
+    let rows = if state.follows(sextant_values::PostgresVersion::V17) { Vec::new() } else { rows.into() };
+    deparser.query(&query, Some(&columns), rows);
     Ok(Some(deparser.text + ";"))
 }
 

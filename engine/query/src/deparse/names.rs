@@ -85,13 +85,11 @@ impl Deparser<'_> {
     /// Returns the current column names of a relation, or `None` for a source whose columns are fixed by the definition.
     fn current_column_names(&self, source: &Source) -> Option<Vec<Option<String>>> {
         let Source::Relation(oid) = source else { return None };
-        let system = || {
-            let found = sextant_system_views::all().find(|system| system.oid == *oid)?;
-            Some(found.columns.iter().map(|(name, _)| Some((*name).to_owned())).collect())
-        };
-        // Prefer the system relation's columns. The stored system table has the same OID but different
-        // columns.
-        system().or_else(|| self.view.relation(*oid).and_then(columns_now))
+        // A system relation has the columns of the definition's version. A stored system table may have the same OID.
+        if sextant_system_views::by_oid(sextant_values::PostgresVersion::V15, *oid).is_some() {
+            return None;
+        }
+        self.view.relation(*oid).and_then(columns_now)
     }
 }
 

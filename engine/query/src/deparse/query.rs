@@ -38,6 +38,12 @@ impl Deparser<'_> {
             _ => &[],
         };
         self.open(from, rows);
+        // From version 16 on, a query that can refer to only one relation does not name it.
+        let has_one_relation =
+            matches!(&self.levels[..], [level] if level.entries.len() == 1) && !from.is_empty();
+        self.is_qualified = !(has_one_relation
+            && self.arguments.is_none()
+            && self.view.follows(sextant_values::PostgresVersion::V17));
         if let QueryBody::Values(values) = &query.body {
             self.read_values(values);
         }
@@ -146,6 +152,13 @@ impl Deparser<'_> {
                 outputs.iter_mut().filter(|output| matches!(output.term.kind, Kind::Constant(_, true)));
             open.for_each(|output| output.term.ty = SqlType::UNKNOWN);
         }
+        if !self.is_qualified {
+            let named = |(n, output): (usize, &Output<'_>)| {
+                let name = columns.and_then(|columns| columns.get(n)).unwrap_or(&output.name).clone();
+                (name, if let Kind::Named(named) = &output.term.kind { Some(named.clone()) } else { None })
+            };
+            self.unqualified_outputs = outputs.iter().enumerate().map(named).collect();
+        }
         self.text.push_str("SELECT");
         match &select.distinct {
             Some(Distinct::Rows) => self.text.push_str(" DISTINCT"),
@@ -165,7 +178,10 @@ impl Deparser<'_> {
         self.condition(" WHERE ", select.filter.as_ref(), 1);
         if let Some(group_by) = &select.group_by {
             self.clause(" GROUP BY ", 1);
+            // GROUP BY prefers the input's columns, so its names need no qualifier.
+            let hiding = std::mem::take(&mut self.unqualified_outputs);
             self.grouped_by(group_by, &outputs);
+            self.unqualified_outputs = hiding;
         }
         self.condition(" HAVING ", select.having.as_ref(), 0);
         for (n, (name, window)) in select.windows.iter().enumerate() {

@@ -308,7 +308,8 @@ impl Deparser<'_> {
     /// Returns the unqualified name of a relation.
     pub(super) fn bare_name(&self, oid: u32) -> String {
         let system = || {
-            sextant_system_views::all().find(|system| system.oid == oid).map(|system| system.name.to_owned())
+            sextant_system_views::by_oid(sextant_values::PostgresVersion::LATEST, oid)
+                .map(|system| system.name.to_owned())
         };
         let known = self.view.relation(oid).map(|relation| relation.name().1.to_owned());
         known.or_else(system).unwrap_or_default()
@@ -358,7 +359,9 @@ impl Deparser<'_> {
                     alias.as_ref(),
                 )
             }
-            FromItem::Query { alias, .. } => RangeEntry::new(Source::Query, String::new(), alias.as_ref()),
+            FromItem::Query { alias, .. } => {
+                RangeEntry::new(Source::Query, "unnamed_subquery".to_owned(), alias.as_ref())
+            }
             FromItem::XmlTable(table) => {
                 RangeEntry::new(Source::Function, "xmltable".to_owned(), table.alias.as_ref())
             }

@@ -1,6 +1,7 @@
 //! An open database: its transaction system and its catalog.
 
 pub(crate) mod name;
+mod postgres_version;
 mod prepared;
 mod properties;
 pub mod sessions;
@@ -71,6 +72,7 @@ impl OpenDatabase {
             space::raise_format(&pool, format).await.map_err(TxnError::from)?;
         }
         if name::is_new(&pool).await? {
+            postgres_version::mark_as_new(&pool).await?;
             name::write(&pool, name::DEFAULT).await?;
         }
         let name = name::read(&pool).await?.map(Arc::from);

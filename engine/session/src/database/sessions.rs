@@ -40,6 +40,8 @@ pub fn undefined_database(name: &str) -> SqlError {
 pub struct Databases {
     /// The open databases by OID, excluding the one that the engine opened first.
     open: tokio::sync::Mutex<BTreeMap<u32, Arc<OpenDatabase>>>,
+    /// The same databases, for readers that cannot wait while another one is opened.
+    listed: Mutex<Vec<Weak<OpenDatabase>>>,
 }
 
 /// How an open database reaches the other databases of its volume.
@@ -193,6 +195,7 @@ impl OpenDatabase {
             }
             let opened = OpenDatabase::open_secondary(&first, database).await?;
             open.insert(database.oid, opened.clone());
+            *databases.listed.lock() = open.values().map(Arc::downgrade).collect();
             Ok(opened)
         })
     }
@@ -205,6 +208,20 @@ impl OpenDatabase {
         }
         all.retain(|database| !database.is_dropped());
         all
+    }
+
+    /// Calls `visit` for each open database of the volume.
+    pub fn for_each_open_database(&self, visit: &mut dyn FnMut(&OpenDatabase)) {
+        match &self.siblings {
+            DatabaseSiblings::Secondary(first) => {
+                first.upgrade().iter().for_each(|first| first.for_each_open_database(visit))
+            }
+            DatabaseSiblings::First(databases) => {
+                let others: Vec<_> = databases.listed.lock().iter().filter_map(Weak::upgrade).collect();
+                let all = others.iter().map(Arc::as_ref).chain([self]);
+                all.filter(|database| !database.is_dropped()).for_each(visit);
+            }
+        }
     }
 
     /// Opens all databases one by one, which cleans up the leftovers of earlier sessions in each and starts its purge.

@@ -3,11 +3,13 @@
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering::Relaxed};
 use std::time::Duration;
 
 use sextant_parser::{TokenClass, tokens};
 use sextant_resources::sync::Mutex;
 use sextant_tables::stripes::Striped;
+use sextant_values::now_micros;
 
 /// The maximum number of entries, which is PostgreSQL's default. Beyond it, the least frequently called entries are evicted.
 const TEXTS_MAX: usize = 5000;
@@ -20,6 +22,7 @@ pub struct StatementStatsEntry {
     pub id: i64,
     pub text: String,
     counters: Striped<Mutex<StatementCounters>>,
+    since: AtomicI64,
 }
 
 /// The counters of one statement. Times are in milliseconds.
@@ -77,6 +80,11 @@ impl StatementStatsEntry {
         self.counters.lock_own().add(time.as_secs_f64() * 1e3, rows);
     }
 
+    /// Returns when the counting began, in microseconds since 2000-01-01 UTC.
+    pub fn since(&self) -> i64 {
+        self.since.load(Relaxed)
+    }
+
     pub fn counters(&self) -> StatementCounters {
         self.counters
             .copies()
@@ -86,17 +94,36 @@ impl StatementStatsEntry {
 }
 
 /// The statement statistics of one database, by query ID.
-#[derive(Debug, Default)]
-pub struct StatementStatsTable(Mutex<HashMap<i64, Arc<StatementStatsEntry>>>);
+#[derive(Debug)]
+pub struct StatementStatsTable {
+    entries: Mutex<HashMap<i64, Arc<StatementStatsEntry>>>,
+    evictions: AtomicI64,
+    reset_at: AtomicI64,
+}
+
+impl Default for StatementStatsTable {
+    fn default() -> StatementStatsTable {
+        StatementStatsTable {
+            entries: Mutex::default(),
+            evictions: AtomicI64::new(0),
+            reset_at: now_micros().into(),
+        }
+    }
+}
 
 impl StatementStatsTable {
+    /// Returns how often entries were evicted since the last reset, and the time of that reset.
+    pub fn evictions_and_reset_time(&self) -> (i64, i64) {
+        (self.evictions.load(Relaxed), self.reset_at.load(Relaxed))
+    }
+
     /// Returns the entry for a statement's text, creating it if necessary.
     pub fn get_or_create(&self, text: &str) -> Arc<StatementStatsEntry> {
         let mut text = without_constants(text);
         let mut hasher = DefaultHasher::new();
         text.hash(&mut hasher);
         let id = hasher.finish() as i64;
-        let mut all = self.0.lock();
+        let mut all = self.entries.lock();
         if let Some(known) = all.get(&id) {
             return known.clone();
         }
@@ -105,24 +132,42 @@ impl StatementStatsTable {
             let (_, least, _) = calls.select_nth_unstable(TEXTS_MAX / 20);
             let least = *least;
             all.retain(|_, tally| tally.counters().calls > least);
+            self.evictions.fetch_add(1, Relaxed);
         }
         let end = (0..=TEXT_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
         text.truncate(end.unwrap_or_default());
-        let tally = Arc::new(StatementStatsEntry { id, text, counters: Striped::default() });
+        let tally = Arc::new(StatementStatsEntry {
+            id,
+            text,
+            counters: Striped::default(),
+            since: now_micros().into(),
+        });
         all.insert(id, tally.clone());
         tally
     }
 
     /// Returns the entries of all statements that have run at least once.
     pub fn all(&self) -> Vec<Arc<StatementStatsEntry>> {
-        self.0.lock().values().filter(|tally| tally.counters().calls > 0).cloned().collect()
+        self.entries.lock().values().filter(|tally| tally.counters().calls > 0).cloned().collect()
+    }
+
+    /// Resets the counters of the statement with this query ID.
+    pub fn reset_statement(&self, id: i64) {
+        if let Some(entry) = self.entries.lock().get(&id) {
+            entry.since.store(now_micros(), Relaxed);
+            entry.counters.copies().for_each(|copy| *copy.lock() = StatementCounters::default());
+        }
     }
 
     /// Resets all counters. The entries stay, because existing plans hold references to them.
     pub fn reset(&self) {
-        let all = std::mem::take(&mut *self.0.lock());
-        let mut again = self.0.lock();
+        let all = std::mem::take(&mut *self.entries.lock());
+        let mut again = self.entries.lock();
+        let now = now_micros();
+        self.evictions.store(0, Relaxed);
+        self.reset_at.store(now, Relaxed);
         for (id, tally) in all {
+            tally.since.store(now, Relaxed);
             tally.counters.copies().for_each(|copy| *copy.lock() = StatementCounters::default());
             again.insert(id, tally);
         }

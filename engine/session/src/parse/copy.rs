@@ -20,6 +20,7 @@ struct Options {
     format: Option<CopyFormat>,
     delimiter: Option<String>,
     null: Option<String>,
+    default: Option<String>,
     header: Option<Header>,
     quote: Option<String>,
     escape: Option<String>,
@@ -51,6 +52,23 @@ fn split_forced(forced: Option<Forced>) -> (Vec<String>, bool) {
     match forced {
         Some(Forced::Columns(columns)) => (columns, false),
         forced => (Vec::new(), forced.is_some()),
+    }
+}
+
+/// [`CopySpec`] was released without the option DEFAULT. It is the last item of `force_null`, behind a character that no name has.
+const DEFAULT_PREFIX: char = '\0';
+
+impl CopySpec {
+    /// Returns the string that stands for a column's default.
+    #[must_use]
+    pub fn default_marker(&self) -> Option<&str> {
+        self.force_null.last()?.strip_prefix(DEFAULT_PREFIX)
+    }
+
+    /// Returns the columns that FORCE_NULL lists.
+    #[must_use]
+    pub fn force_null_columns(&self) -> &[String] {
+        &self.force_null[..self.force_null.len() - usize::from(self.default_marker().is_some())]
     }
 }
 
@@ -145,6 +163,8 @@ fn set(options: &mut Options, option: &DefinitionOption, from: bool) -> SqlResul
         }
         "delimiter" => options.delimiter = Some(text()?),
         "null" => options.null = Some(text()?),
+        "default" if !from => return Err(refused("COPY DEFAULT cannot be used with COPY TO")),
+        "default" => options.default = Some(text()?),
         "quote" => options.quote = Some(text()?),
         "escape" => options.escape = Some(text()?),
         "force_quote" => options.force_quote = Some(columns(name, value.as_ref())?),
@@ -222,7 +242,11 @@ fn refused(message: impl Into<String>) -> SqlError {
 fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
     let format = options.format.unwrap_or(CopyFormat::Text);
     let (is_csv, is_binary) = (format == CopyFormat::Csv, format == CopyFormat::Binary);
-    for (is_given, what) in [(options.delimiter.is_some(), "DELIMITER"), (options.null.is_some(), "NULL")] {
+    for (is_given, what) in [
+        (options.delimiter.is_some(), "DELIMITER"),
+        (options.null.is_some(), "NULL"),
+        (options.default.is_some(), "DEFAULT"),
+    ] {
         if is_binary && is_given {
             return Err(SqlError::syntax(format!("cannot specify {what} in BINARY mode")));
         }
@@ -273,6 +297,21 @@ fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
     if is_csv && null.as_bytes().contains(&quote) {
         return Err(refused("CSV quote character must not appear in the NULL specification"));
     }
+    match options.default.as_deref().map(str::as_bytes) {
+        Some(default) if default.iter().copied().any(is_break) => {
+            return Err(invalid("COPY default representation cannot use newline or carriage return"));
+        }
+        Some(default) if default.contains(&delimiter) => {
+            return Err(refused("COPY delimiter character must not appear in the DEFAULT specification"));
+        }
+        Some(default) if is_csv && default.contains(&quote) => {
+            return Err(refused("CSV quote character must not appear in the DEFAULT specification"));
+        }
+        Some(default) if default == null.as_bytes() => {
+            return Err(refused("NULL specification and DEFAULT specification cannot be the same"));
+        }
+        _ => {}
+    }
     if is_binary && options.ignores_errors {
         return Err(SqlError::syntax("only ON_ERROR STOP is allowed in BINARY mode"));
     }
@@ -287,7 +326,8 @@ fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
     });
     let (force_quote, force_quote_all) = split_forced(options.force_quote);
     let (force_not_null, force_not_null_all) = split_forced(options.force_not_null);
-    let (force_null, force_null_all) = split_forced(options.force_null);
+    let (mut force_null, force_null_all) = split_forced(options.force_null);
+    force_null.extend(options.default.map(|marker| format!("{DEFAULT_PREFIX}{marker}")));
     Ok(CopySpec {
         format,
         delimiter,

@@ -14,7 +14,15 @@ const WORKERS_MAX: i32 = 1024;
 impl Default for VacuumOptions {
     fn default() -> VacuumOptions {
         let passes = VacuumPasses { indexes: true, large_values: true };
-        VacuumOptions { full: false, skip_locked: false, verbose: false, passes, columns: Vec::new() }
+        VacuumOptions {
+            full: false,
+            skip_locked: false,
+            verbose: false,
+            passes,
+            columns: Vec::new(),
+            only: Vec::new(),
+            processes_tables: true,
+        }
     }
 }
 
@@ -35,11 +43,13 @@ impl ParsedStatement {
 /// Interprets VACUUM, or ANALYZE if `vacuum` is false. The last of repeated options counts.
 pub(super) fn interpret_vacuum(given: &Vacuum, vacuum: bool) -> SqlResult<(VacuumSpec, VacuumOptions)> {
     let (tables, columns) =
-        given.tables.iter().map(|(name, columns)| (to_qualified_name(name), columns.clone())).unzip();
+        given.targets().map(|(name, columns, _)| (to_qualified_name(name), columns.to_vec())).unzip();
+    let only = given.targets().map(|(.., only)| only).collect();
     let mut spec = VacuumSpec { vacuum, analyze: !vacuum, tables };
-    let mut options = VacuumOptions { columns, ..VacuumOptions::default() };
+    let mut options = VacuumOptions { columns, only, ..VacuumOptions::default() };
     // A vacuum always reads every page, and one task stays within any limit on workers.
     let (mut reads_all_pages, mut workers) = (false, 0);
+    let (mut limits_buffers, mut is_only_database) = (false, false);
     for option in &given.options {
         let (name, value) = (option.name.as_str(), option.value.as_ref());
         let is_on = || {
@@ -48,6 +58,7 @@ pub(super) fn interpret_vacuum(given: &Vacuum, vacuum: bool) -> SqlResult<(Vacuu
         match name {
             "verbose" => options.verbose = is_on()?,
             "skip_locked" => options.skip_locked = is_on()?,
+            "buffer_usage_limit" => limits_buffers = check_buffer_limit(value).map(|()| true)?,
             _ if !vacuum => return Err(SqlError::syntax(format!("unrecognized ANALYZE option \"{name}\""))),
             "analyze" => spec.analyze = is_on()?,
             "full" => options.full = is_on()?,
@@ -60,11 +71,23 @@ pub(super) fn interpret_vacuum(given: &Vacuum, vacuum: bool) -> SqlResult<(Vacuu
             "disable_page_skipping" => reads_all_pages = is_on()?,
             "parallel" => workers = worker_count(value)?,
             // Transaction ids do not wrap around, and a table has no file to shorten.
-            "freeze" | "truncate" => _ = is_on()?,
+            "freeze" | "truncate" | "skip_database_stats" => _ = is_on()?,
+            "only_database_stats" => is_only_database = is_on()?,
+            "process_main" => options.processes_tables = is_on()?,
             _ => return Err(SqlError::syntax(format!("unrecognized VACUUM option \"{name}\""))),
         }
     }
+    options.processes_tables &= !is_only_database;
     let conflict = match () {
+        () if is_only_database && !spec.tables.is_empty() => {
+            "ONLY_DATABASE_STATS cannot be specified with a list of tables"
+        }
+        () if is_only_database && (options.full || spec.analyze) => {
+            "ONLY_DATABASE_STATS cannot be specified with other VACUUM options"
+        }
+        () if limits_buffers && options.full && !spec.analyze => {
+            "BUFFER_USAGE_LIMIT cannot be specified for VACUUM FULL"
+        }
         () if options.full && workers > 0 => "VACUUM FULL cannot be performed in parallel",
         () if !spec.analyze && options.columns.iter().any(|columns| !columns.is_empty()) => {
             "ANALYZE option must be specified when a column list is provided"
@@ -76,6 +99,22 @@ pub(super) fn interpret_vacuum(given: &Vacuum, vacuum: bool) -> SqlResult<(Vacuu
         () => return Ok((spec, options)),
     };
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, conflict))
+}
+
+/// Checks the option BUFFER_USAGE_LIMIT. It has no effect, because no scan displaces the pages that are used often.
+fn check_buffer_limit(value: Option<&OptionValue>) -> SqlResult<()> {
+    let text = value.and_then(OptionValue::text).unwrap_or_default().trim();
+    let (digits, unit) =
+        text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
+    let units = [("", 1.0), ("B", 1.0 / 1024.0), ("kB", 1.0), ("MB", 1024.0), ("GB", 1024.0 * 1024.0)];
+    let factor = units.into_iter().find(|(name, _)| *name == unit.trim()).map(|(_, factor)| factor);
+    match digits.parse::<f64>().ok().zip(factor).map(|(number, factor)| number * factor) {
+        Some(0.0 | 128.0..=16_777_216.0) => Ok(()),
+        _ => Err(SqlError::new(
+            sqlstate::INVALID_PARAMETER_VALUE,
+            "BUFFER_USAGE_LIMIT option must be 0 or between 128 kB and 16777216 kB",
+        )),
+    }
 }
 
 fn worker_count(value: Option<&OptionValue>) -> SqlResult<i32> {

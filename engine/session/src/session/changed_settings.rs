@@ -55,9 +55,12 @@ pub const STATEMENT_SETTINGS: [&str; 32] = [
 /// The setting for the compression of columns that specify none. It is read like [`STATEMENT_SETTINGS`].
 pub const COMPRESSION_SETTING: &str = "default_toast_compression";
 
+/// The setting for the version of PostgreSQL that the session reports.
+pub const VERSION_SETTING: &str = "sextant.postgres_version";
+
 /// Returns the names of all settings in [`crate::SessionInfo::settings`] that statements read.
 pub fn statement_settings() -> impl Iterator<Item = &'static str> {
-    STATEMENT_SETTINGS.into_iter().chain([COMPRESSION_SETTING, SKIP_FAST_PATHS_SETTING])
+    STATEMENT_SETTINGS.into_iter().chain([COMPRESSION_SETTING, SKIP_FAST_PATHS_SETTING, VERSION_SETTING])
 }
 
 /// The settings that PL/pgSQL reads again after a change.

@@ -304,6 +304,8 @@ type SharedPlan = Arc<dyn Any + Send + Sync>;
 pub struct PreparedStatements {
     listed: Mutex<BTreeMap<Box<str>, PreparedInfo>>,
     plans: Mutex<BTreeMap<Box<str>, SharedPlan>>,
+    /// The OIDs of the result's types, for the statements that return rows.
+    result_types: Mutex<BTreeMap<Box<str>, Vec<u32>>>,
     /// The names that routines have prepared or deallocated since the session last asked.
     changed_by_routines: Mutex<BTreeSet<Box<str>>>,
 }
@@ -312,6 +314,20 @@ impl PreparedStatements {
     /// Adds or replaces a statement.
     pub fn put(&self, name: &str, info: PreparedInfo) {
         self.listed.lock().insert(name.into(), info);
+        self.result_types.lock().remove(name);
+    }
+
+    /// Records the columns of a statement that has just been added.
+    pub fn set_result_columns(&self, name: &str, columns: &[crate::Column]) {
+        if !columns.is_empty() {
+            self.result_types
+                .lock()
+                .insert(name.into(), columns.iter().map(|column| column.type_oid).collect());
+        }
+    }
+
+    pub fn result_types(&self, name: &str) -> Option<Vec<u32>> {
+        self.result_types.lock().get(name).cloned()
     }
 
     pub fn get(&self, name: &str) -> Option<PreparedInfo> {
@@ -330,11 +346,13 @@ impl PreparedStatements {
     pub fn remove(&self, name: &str) {
         self.listed.lock().remove(name);
         self.plans.lock().remove(name);
+        self.result_types.lock().remove(name);
     }
 
     pub fn clear(&self) {
         self.listed.lock().clear();
         self.plans.lock().clear();
+        self.result_types.lock().clear();
     }
 
     /// Records that a routine has prepared or deallocated a statement.

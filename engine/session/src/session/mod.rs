@@ -37,8 +37,8 @@ use sextant_resources::sync::{LocalArc, Mutex};
 use sextant_tables::txn::{Isolation, SessionLocks, Transaction, TransactionSystem};
 use sextant_values::large::Compression;
 use sextant_values::{
-    EnumType, FormatContext, FormatSettings, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, now_micros,
-    sqlstate,
+    EnumType, FormatContext, FormatSettings, PostgresVersion, RowShape, SqlError, SqlResult, SqlType,
+    TypeCatalog, now_micros, sqlstate,
 };
 
 pub use self::interfaces::{
@@ -91,6 +91,7 @@ pub struct SessionContext {
     /// The parsed values of `work_mem`, in bytes, and of `hash_mem_multiplier`.
     work_memory: (usize, f64),
     default_compression: Compression,
+    reported_version: PostgresVersion,
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
@@ -141,6 +142,7 @@ struct SharedSessionState {
     is_seeded: AtomicBool,
     /// The LISTEN and NOTIFY interface. Unset outside a client session.
     channels: OnceLock<Arc<dyn NotifyChannels>>,
+    system_user: OnceLock<String>,
     /// The destination of audit records for catalog changes.
     audit: OnceLock<Arc<dyn AuditTrail>>,
     log: OnceLock<Arc<dyn server_interfaces::ServerLog>>,
@@ -244,6 +246,7 @@ impl SessionContext {
                 random: Mutex::default(),
                 is_seeded: AtomicBool::default(),
                 channels: OnceLock::new(),
+                system_user: OnceLock::new(),
                 audit: OnceLock::new(),
                 log: OnceLock::new(),
                 last_commit: AtomicU64::default(),
@@ -260,6 +263,7 @@ impl SessionContext {
             skipped_fast_paths: SkippedFastPaths::default(),
             work_memory: (WORK_MEM, HASH_MEM_MULTIPLIER),
             default_compression: Compression::default(),
+            reported_version: PostgresVersion::default(),
             catalog_snapshot: None,
             catalog_at_snapshot: None,
             // `Arc::default` would share one reference count among all sessions, and each statement clones this.
@@ -319,6 +323,7 @@ impl SessionContext {
             .for_role(self.role())
             .with_temporary_schema(self.temporary_schema())
             .in_database(&self.session.database)
+            .reporting(self.reported_version)
     }
 
     /// Converts a name in a statement of this session. Fails with 0A000 if it is qualified with another database.
@@ -419,6 +424,21 @@ impl SessionContext {
     /// Returns the next value of `random()`.
     pub fn random(&self) -> f64 {
         self.own.random.lock().next_f64()
+    }
+
+    /// Returns a random number from 0 to `most`, from the generator of `random()`.
+    pub fn random_up_to(&self, most: u64) -> u64 {
+        self.own.random.lock().next_up_to(most)
+    }
+
+    /// Records SYSTEM_USER: the authentication method and the identity that it has proved.
+    pub fn set_system_user(&mut self, user: String) {
+        let _ = self.own.system_user.set(user);
+    }
+
+    #[must_use]
+    pub fn system_user(&self) -> Option<&str> {
+        self.own.system_user.get().map(String::as_str)
     }
 
     /// Attaches the session's LISTEN and NOTIFY interface.
@@ -606,6 +626,13 @@ impl SessionContext {
         self.execution_paths
     }
 
+    /// Returns `sextant.postgres_version`, which decides the reported numbers and the shape of the system relations. Behaviour follows
+    /// [`CatalogSnapshot::postgres_version`] instead.
+    #[inline]
+    pub fn reported_version(&self) -> PostgresVersion {
+        self.reported_version
+    }
+
     /// Returns `default_toast_compression`.
     #[inline]
     pub fn default_compression(&self) -> Compression {
@@ -638,6 +665,8 @@ impl SessionContext {
             Some(name) if name == Compression::Lz4.sql_name() => Compression::Lz4,
             _ => Compression::default(),
         };
+        let reported = session.settings.get(changed_settings::VERSION_SETTING);
+        self.reported_version = reported.and_then(|number| number.parse().ok()).unwrap_or_default();
         self.work_memory = (
             session.memory_setting_kb("work_mem").map_or(WORK_MEM, |kb| kb << 10),
             session.numeric_setting("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER),

@@ -59,6 +59,20 @@ impl SessionContext {
         Ok(RestrictedOperation { caller: self, owner, savepoint: SettingsSavepoint::new(self) })
     }
 
+    /// Like [`SessionContext::restricted_to_owner_of`], for a maintenance command. From version 17 on, its search path has no schema in
+    /// which another role could put a function.
+    pub fn for_maintenance_of(
+        &self,
+        view: &std::sync::Arc<CatalogSnapshot>,
+        relation: u32,
+    ) -> SqlResult<RestrictedOperation<'_>> {
+        let mut operation = self.restricted_to_owner_of(view, relation)?;
+        if view.follows(sextant_values::PostgresVersion::V17) {
+            super::changed_settings::set_path_for(&mut operation.owner, "pg_catalog, pg_temp", "");
+        }
+        Ok(operation)
+    }
+
     /// Fails with 55000 if the setting `restrict_nonsystem_relation_kind` forbids access to foreign tables.
     pub fn check_foreign_tables_allowed(&self) -> SqlResult<()> {
         let kinds = self.setting("restrict_nonsystem_relation_kind").unwrap_or_default();

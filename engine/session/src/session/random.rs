@@ -25,11 +25,24 @@ impl Random {
 
     /// Returns the next number, at least 0 and less than 1.
     pub fn next_f64(&mut self) -> f64 {
+        (self.next_bits() >> 12) as f64 / (1_u64 << 52) as f64
+    }
+
+    /// Returns the next number from 0 to `most`.
+    pub(crate) fn next_up_to(&mut self, most: u64) -> u64 {
+        if most == 0 {
+            return 0;
+        }
+        let mut candidates = std::iter::repeat_with(|| self.next_bits() >> most.leading_zeros());
+        candidates.find(|number| *number <= most).unwrap_or_default()
+    }
+
+    fn next_bits(&mut self) -> u64 {
         let [first, second] = self.0;
         let mixed = second ^ first;
         let value = first.wrapping_mul(5).rotate_left(7).wrapping_mul(9);
         self.0 = [first.rotate_left(24) ^ mixed ^ (mixed << 16), mixed.rotate_left(37)];
-        (value >> 12) as f64 / (1_u64 << 52) as f64
+        value
     }
 }
 

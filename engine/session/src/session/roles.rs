@@ -219,9 +219,11 @@ impl SessionContext {
             .map_or(setting.eq_ignore_ascii_case(REPLICATION_ROLE), |all| all.is_superuser_only(setting))
     }
 
-    /// Fails with 42501 if a non-superuser changes or resets a superuser-only setting.
+    /// Fails with 42501 if a role without the privilege SET changes or resets a superuser-only setting.
     pub fn check_set_privilege(&self, view: &CatalogSnapshot, setting: &str) -> SqlResult<()> {
-        if view.is_superuser(self.role()) || !self.is_superuser_only(setting) {
+        if !self.is_superuser_only(setting)
+            || view.has_parameter_privilege(self.role(), setting, sextant_catalog::PrivilegeSet::SET)
+        {
             return Ok(());
         }
         let message = format!("permission denied to set parameter \"{}\"", setting.to_ascii_lowercase());
@@ -279,8 +281,9 @@ impl SessionContext {
     }
 
     /// Whether `sextant.postgres_version` is 17.
+    #[deprecated(since = "0.5.0", note = "use `reported_version`")]
     pub fn reports_version_17(&self) -> bool {
-        self.setting("sextant.postgres_version").as_deref() == Some("17")
+        self.reported_version() == sextant_values::PostgresVersion::V17
     }
 
     /// Whether `session_replication_role` is `replica`.

@@ -307,8 +307,18 @@ impl CheckedTable {
     ) -> SqlResult<()> {
         let (table, values) = (&self.table, row.values);
         let columns: Vec<usize> = self.rules.domain_columns.iter().map(|(n, _)| *n).collect();
+        // A stored NULL is no fault in a virtual column, or under a constraint that is NOT VALID.
+        let as_checked = |(n, value): (usize, &Datum)| match value {
+            Datum::Null if table.columns[n].not_null && !self.view.stores_no_null(table, n) => {
+                Datum::text("null")
+            }
+            _ => value.clone(),
+        };
+        let not_null = check_not_null(table, values).or_else(|_| {
+            check_not_null(table, &values.iter().enumerate().map(as_checked).collect::<Vec<_>>())
+        });
         let mut outcomes = vec![
-            ("not_null_violation", true, check_not_null(table, values)),
+            ("not_null_violation", true, not_null),
             (
                 "domain_violation",
                 self.has_immutable_domains,
@@ -364,7 +374,8 @@ impl CheckedTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let mut recomputed = None;
-        for (n, expr) in &self.rules.generated_columns {
+        let is_stored = |(n, _): &&(usize, Expr)| !self.view.is_virtual_column(&self.table, *n);
+        for (n, expr) in self.rules.generated_columns.iter().filter(is_stored) {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
             let (name, text) = (quote_if_needed(&column.name), |value: &Datum| shown(value, column));
             let computed = cx.value(expr, row.values).await;

@@ -10,7 +10,7 @@ use sextant_query::bind::find_collation;
 use sextant_session::Notice;
 use sextant_session::parse::{boolean_option, char_position};
 use sextant_tables::txn::TableLock;
-use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
+use sextant_values::collation::{BUILTIN_PROVIDER_VERSION, DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, TextOrder, sqlstate};
 
 use super::Ddl;
@@ -47,6 +47,7 @@ impl<'a> Options<'a> {
                 "lc_ctype" => options.ctype = text,
                 "provider" => options.provider = text,
                 "version" => options.version = text,
+                "rules" => return Err(placed(SqlError::unsupported("a collation with ICU rules"))),
                 "deterministic" => {
                     let value = boolean_option(option.value.as_ref());
                     let wrong = || placed(SqlError::syntax("deterministic requires a Boolean value"));
@@ -65,19 +66,36 @@ impl<'a> Options<'a> {
         Ok(options)
     }
 
+    fn refuse_nondeterministic(&self) -> SqlResult<()> {
+        let message = "nondeterministic collations not supported with this provider";
+        match self.deterministic {
+            Some(false) => Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the version to record, if the options decide it.
+    fn version(&self) -> Option<&str> {
+        match self.provider.filter(|provider| provider.eq_ignore_ascii_case("builtin")) {
+            Some(_) => (self.locale != Some("C")).then_some(BUILTIN_PROVIDER_VERSION),
+            None => self.version,
+        }
+    }
+
     /// Returns the ICU locale, or `None` for bytewise ordering.
     fn locale(&self) -> SqlResult<Option<String>> {
         let wrong = |message: String| SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message);
         let missing = |name: &str| wrong(format!("parameter \"{name}\" must be specified"));
         match self.provider.unwrap_or("libc").to_ascii_lowercase().as_str() {
             "icu" => Ok(Some(self.locale.ok_or_else(|| missing("locale"))?.to_owned())),
+            "builtin" => {
+                builtin_locale(self.locale.ok_or_else(|| missing("locale"))?)?;
+                self.refuse_nondeterministic().map(|()| None)
+            }
             "libc" => {
                 let collate = self.locale.or(self.collate).ok_or_else(|| missing("lc_collate"))?;
                 self.locale.or(self.ctype).ok_or_else(|| missing("lc_ctype"))?;
-                if self.deterministic == Some(false) {
-                    let message = "nondeterministic collations not supported with this provider";
-                    return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-                }
+                self.refuse_nondeterministic()?;
                 if is_byte_order_locale(collate) {
                     return Ok(None);
                 }
@@ -98,6 +116,22 @@ impl<'a> Options<'a> {
     }
 }
 
+/// Checks a locale of the provider `builtin`, and returns its canonical name.
+pub(super) fn builtin_locale(name: &str) -> SqlResult<&'static str> {
+    match name {
+        "C" => Ok("C"),
+        "C.UTF-8" | "C.UTF8" => Ok("C.UTF-8"),
+        "PG_UNICODE_FAST" => {
+            Err(SqlError::unsupported("a database or collation with the locale PG_UNICODE_FAST")
+                .hint("Use the locale C.UTF-8, or the built-in collation pg_unicode_fast."))
+        }
+        _ => Err(SqlError::new(
+            sqlstate::WRONG_OBJECT_TYPE,
+            format!("invalid locale name \"{name}\" for builtin provider"),
+        )),
+    }
+}
+
 impl Ddl<'_> {
     pub(super) async fn create_collation(&mut self, create: &CreateCollation) -> SqlResult<()> {
         let (namespace, name) = self.object_namespace(&create.name).await?;
@@ -105,7 +139,7 @@ impl Ddl<'_> {
             Some(from) => self.copied_collation(from)?,
             None => {
                 let options = Options::of(&create.options, self.source)?;
-                let version = options.version.map(str::to_owned);
+                let version = options.version().map(str::to_owned);
                 (options.locale()?, options.deterministic.unwrap_or(true), version)
             }
         };
@@ -140,7 +174,11 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
         if let Some(known) = known::by_oid(found.oid) {
-            return Ok((known.locale.map(str::to_owned), true, None));
+            if known.oid == known::PG_UNICODE_FAST {
+                builtin_locale("PG_UNICODE_FAST")?;
+            }
+            let version = (known.oid == known::PG_C_UTF8).then(|| BUILTIN_PROVIDER_VERSION.to_owned());
+            return Ok((known.locale.map(str::to_owned), true, version));
         }
         let made = view.user_collation(found.oid);
         let made = made.ok_or_else(|| undefined_collation(&display_name(from)))?;

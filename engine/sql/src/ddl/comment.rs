@@ -192,10 +192,13 @@ impl Ddl<'_> {
         let keys = keys.map(|index| index.oid);
         let checks = table.checks.iter().filter(|check| check.name == name).map(|check| check.oid);
         let foreign = table.foreign_keys.iter().filter(|key| key.name == name).map(|key| key.oid);
-        keys.chain(checks).chain(foreign).next().map(ObjectAddress::Constraint).ok_or_else(|| {
-            let message = format!("constraint \"{name}\" for table \"{}\" does not exist", table.name);
-            SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
-        })
+        let not_null = self.view().not_null_named(&table, name).map(|own| own.oid());
+        keys.chain(checks).chain(foreign).chain(not_null).next().map(ObjectAddress::Constraint).ok_or_else(
+            || {
+                let message = format!("constraint \"{name}\" for table \"{}\" does not exist", table.name);
+                SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
+            },
+        )
     }
 
     fn domain_constraint_commented(&mut self, name: &str, domain: &ObjectName) -> SqlResult<ObjectAddress> {

@@ -45,6 +45,7 @@ struct Options<'a> {
     collate: Option<&'a str>,
     ctype: Option<&'a str>,
     icu: Option<&'a str>,
+    builtin: Option<&'a str>,
     provider: Option<&'a str>,
     version: Option<&'a str>,
 }
@@ -79,6 +80,10 @@ impl<'a> Options<'a> {
                 "lc_collate" if is_new => options.collate = text,
                 "lc_ctype" if is_new => options.ctype = text,
                 "icu_locale" if is_new => options.icu = text,
+                "builtin_locale" if is_new => options.builtin = text,
+                "icu_rules" if is_new => {
+                    return Err(placed(SqlError::unsupported("a database with ICU rules")));
+                }
                 "locale_provider" if is_new => options.provider = text,
                 "collation_version" if is_new => options.version = text,
                 "strategy" | "oid" if is_new => {}
@@ -93,20 +98,23 @@ impl<'a> Options<'a> {
                 }
             }
         }
-        if options.locale.is_some() && (options.collate.is_some() || options.ctype.is_some()) {
+        let is_old = !ddl.db.catalog.view(None).follows(sextant_values::PostgresVersion::V17);
+        if is_old && options.locale.is_some() && (options.collate.is_some() || options.ctype.is_some()) {
             return Err(SqlError::syntax("conflicting or redundant options")
                 .detail("LOCALE cannot be specified together with LC_COLLATE or LC_CTYPE."));
         }
         Ok(options)
     }
 
-    /// Returns the locale of a new database: the template's locale, overridden by the specified options.
-    fn locale_after(&self, template: &DatabaseLocale) -> SqlResult<DatabaseLocale> {
+    /// Returns the locale of a new database: the template's locale, overridden by the specified options. From version 16 on, which
+    /// `is_later` tells, LOCALE also overrides the template's ICU locale.
+    fn locale_after(&self, template: &DatabaseLocale, is_later: bool) -> SqlResult<DatabaseLocale> {
         let invalid = |message: &str| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message);
         let provider = match self.provider.map(str::to_ascii_lowercase).as_deref() {
             None => template.provider,
             Some("icu") => 'i',
             Some("libc") => 'c',
+            Some("builtin") => 'b',
             Some(other) => {
                 let message = format!("unrecognized locale provider: {other}");
                 return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
@@ -114,14 +122,26 @@ impl<'a> Options<'a> {
         };
         let icu = self
             .icu
+            .or(self.locale.filter(|_| provider == 'i' && (is_later || template.provider != 'i')))
             .map(str::to_owned)
-            .or_else(|| template.icu_locale_option.clone().filter(|_| provider == 'i'));
+            .or_else(|| {
+                template.icu_locale_option.clone().filter(|_| provider == 'i' && template.provider == 'i')
+            });
         if provider == 'i' && icu.is_none() {
             return Err(invalid("ICU locale must be specified"));
         }
         if provider != 'i' && icu.is_some() {
             return Err(invalid("ICU locale cannot be specified unless locale provider is ICU"));
         }
+        if provider != 'b' && self.builtin.is_some() {
+            return Err(invalid("BUILTIN_LOCALE cannot be specified unless locale provider is builtin"));
+        }
+        let inherited = template.icu_locale_option.as_deref().filter(|_| template.provider == 'b');
+        let icu = match self.builtin.or(self.locale).or(inherited) {
+            _ if provider != 'b' => icu,
+            Some(name) => Some(super::collation::builtin_locale(name)?.to_owned()),
+            None => return Err(invalid("LOCALE or BUILTIN_LOCALE must be specified")),
+        };
         let or = |given: Option<&str>, template: &String| {
             let given = given.or(self.locale).filter(|name| !name.is_empty());
             given.map_or_else(|| template.clone(), str::to_owned)
@@ -299,7 +319,14 @@ impl Ddl<'_> {
         }
         self.refuse_known_database(&create.name)?;
         let of_template = view.database_locale(from.oid);
-        let locale = options.locale_after(&of_template)?;
+        let locale =
+            options.locale_after(&of_template, view.follows(sextant_values::PostgresVersion::V17))?;
+        if locale.provider == 'b' {
+            self.db
+                .catalog
+                .require_later_versions_format("have a database with the locale provider builtin")
+                .await?;
+        }
         let (order, old) = (locale.sort_order()?, of_template.sort_order()?);
         if !locale.is_supported() {
             let message = format!(

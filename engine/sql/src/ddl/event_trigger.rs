@@ -177,7 +177,11 @@ pub(super) async fn begin(
     let mut triggers = before.event_triggers();
     triggers
         .retain(|one| sextant_catalog::should_fire(&one.enabled_state, ctx.has_replica_replication_role()));
-    let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
+    let Some(tag) = watched_tag(statement)
+        .filter(|_| !triggers.is_empty() && ctx.setting("event_triggers").as_deref() != Some("off"))
+    else {
+        return Ok(None);
+    };
     let watched = EventTriggerState {
         triggers,
         tag,

@@ -306,7 +306,7 @@ impl Ddl<'_> {
         }
         let (extension, namespace) = self.installed_extension(&alter.name)?;
         self.must_own_extension(extension, namespace, false)?;
-        let version = extension.version;
+        let version = extension.version_in(self.ctx.reported_version());
         match &alter.change {
             ExtensionChange::Update(wanted) if wanted.as_deref().is_none_or(|wanted| wanted == version) => {
                 let message =

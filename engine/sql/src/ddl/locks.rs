@@ -243,6 +243,7 @@ impl Ddl<'_> {
             }
         }
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
+        Box::pin(self.follow_constraint_changes(attempt.changes, before)).await?;
         self.adopt_level_of_changes(attempt.changes, before).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);
         Ok(())

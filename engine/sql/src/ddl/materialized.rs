@@ -63,7 +63,7 @@ impl Ddl<'_> {
         let lock = if refresh.concurrently { TableLock::Exclusive } else { TableLock::AccessExclusive };
         let table = self.lock_to_maintain(&refresh.name, lock).await?;
         // Run as the view's owner, so that functions called by its query get only the owner's privileges.
-        let ctx = self.ctx.restricted_to_owner_of(&self.view(), table.oid)?;
+        let ctx = self.ctx.for_maintenance_of(&self.view(), table.oid)?;
         let (db, source, params, alone) = (self.db, self.source, self.params, self.only);
         let (txn, notices, attempt) = (&mut *self.txn, &mut *self.notices, self.attempt);
         Ddl { source, params, only: alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }

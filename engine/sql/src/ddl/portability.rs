@@ -80,7 +80,10 @@ fn table_objection(view: &CatalogSnapshot, table: &TableInfo) -> Option<&'static
             "a partitioned table has storage parameters"
         }
         Some(by) if by.keys.iter().any(|key| is_pseudo_type(key.ty)) => "a key has a pseudo-type",
-        Some(_) if table.foreign_keys.iter().any(|key| !key.valid) => {
+        Some(_)
+            if table.foreign_keys.iter().any(|key| !key.valid)
+                && !view.follows(sextant_values::PostgresVersion::V18) =>
+        {
             "a partitioned table has a NOT VALID foreign key"
         }
         _ if has_value_after_infinity(table) => {

@@ -42,6 +42,12 @@ fn apply_options(publication: &mut Publication, options: &[DefinitionOption]) ->
     for option in options {
         match option.name.as_str() {
             "publish_via_partition_root" => publication.is_via_root = flag_option(option)?,
+            "publish_generated_columns" => {
+                if !text_option(option)?.eq_ignore_ascii_case("none") {
+                    return Err(SqlError::unsupported("publishing generated columns")
+                        .hint("Define the column as generated in the subscriber's table too."));
+                }
+            }
             "publish" => {
                 let mut actions = PublishedActions::default();
                 for word in text_option(option)?

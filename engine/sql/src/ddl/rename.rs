@@ -211,6 +211,9 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let table = self.lock(table, TableLock::AccessExclusive).await?;
         super::refuse_materialized(&table)?;
+        if let Some(own) = self.view().not_null_named(&table, from) {
+            return self.rename_not_null(&table, own, to).await;
+        }
         if !table.has_constraint(from) {
             if self
                 .view()

@@ -41,8 +41,9 @@ impl Ddl<'_> {
         let (mut columns, mut expressions) = (Vec::new(), Vec::new());
         for one in &create.columns {
             let ExprKind::Column(names) = &one.kind else {
-                let (_, ty) =
+                let (bound, ty) =
                     self.binder()?.bind_row_expression(one, &Scope::for_table(&table, &table.name))?;
+                self.binder()?.refuse_virtual_columns(&table, &bound, "statistics objects")?;
                 if matches!(ty.element().unwrap_or(ty).oid, oids::RECORD | oids::VOID)
                     || ty.is_for_type_functions()
                 {
@@ -55,6 +56,7 @@ impl Ddl<'_> {
             };
             let column = names.last().map(String::as_str).unwrap_or_default();
             let n = table.column_position(column).ok_or_else(|| undefined_column(column))? as i16 + 1;
+            self.refuse_virtual(&table, table.column_position(column), "statistics objects")?;
             if columns.contains(&n) {
                 let message = "duplicate column name in statistics definition";
                 return Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message));

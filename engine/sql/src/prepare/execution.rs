@@ -468,7 +468,9 @@ impl Execution {
         let mut cx = ExecCx { params: &self.params, ..plain_cx(&self.db, &self.ctx, txn, &snapshot) };
         cx.has_modifying_cte = prepared.has_modifying_cte();
         if let Task::Explain(explain) = &prepared.task {
-            return Box::pin(explain.output_rows(&prepared.before, &mut cx)).await.map(Some);
+            return Box::pin(explain.0.output_rows_with(&explain.1, &prepared.before, &mut cx))
+                .await
+                .map(Some);
         }
         let watch = self.plan_log.as_ref().and_then(|log| log.watch.as_ref());
         self.remembered = Some(new_cache(watch));

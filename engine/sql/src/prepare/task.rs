@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
+use sextant_executor::explain::ExplainSections;
 use sextant_executor::explain::{Explain, ExplainTarget};
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{InsteadOfPlan, ModifyTable};
@@ -26,7 +27,7 @@ pub(super) enum Task {
     Instead(Box<InsteadOfPlan>),
     /// A data-modifying statement that rules have rewritten into several.
     Rules(RuleSteps),
-    Explain(Box<Explain>),
+    Explain(Box<(Explain, sextant_executor::explain::ExplainSections)>),
     Call(RoutineCall),
     Do(DoBlock),
     Ddl,
@@ -42,7 +43,7 @@ impl Task {
             Task::Query(plan) => scans.add_plan(plan),
             Task::Change(change) => change.add_scans(&mut scans),
             Task::Instead(change) => change.add_scans(&mut scans),
-            Task::Explain(explain) => match &explain.target {
+            Task::Explain(explain) => match &explain.0.target {
                 ExplainTarget::Query(plan) => scans.add_plan(plan),
                 ExplainTarget::Change(change) => change.add_scans(&mut scans),
             },
@@ -107,9 +108,24 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             (Task::Change(Box::new(ModifyTable::plan_merge(bound, rewrites))), columns)
         }
         ast::Statement::Explain(explain) => {
-            let options = ExplainOptions::parse(&explain.options)?;
-            let began = Instant::now();
-            let (task, _) = task(binder, &explain.statement)?;
+            let (options, further) =
+                ExplainOptions::parse_all(&explain.options, binder.catalog_snapshot.postgres_version())?;
+            let (began, bytes_before) = (Instant::now(), sextant_resources::thread_heap_bytes());
+            let declared = binder.param_types.len();
+            if further.generic_plan {
+                binder.parameter_values = &[];
+            }
+            let (task, columns) = task(binder, &explain.statement)?;
+            if further.generic_plan {
+                binder.param_types.truncate(declared);
+            }
+            let bytes =
+                sextant_resources::thread_heap_bytes().wrapping_sub(bytes_before).max(0).unsigned_abs();
+            let types = || columns.iter().map(|column| column.ty).collect();
+            let sections = ExplainSections::new(
+                further.memory.then_some(bytes),
+                further.serializes_binary.map(|binary| (binary, types())),
+            );
             let explained = match task {
                 Task::Query(plan) => ExplainTarget::Query(plan),
                 Task::Change(change) => ExplainTarget::Change(change),
@@ -118,7 +134,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             let column = options.result_column();
             binder.result_domains.clear();
             let explain = Explain { target: explained, options, planning_time: began.elapsed() };
-            (Task::Explain(Box::new(explain)), vec![column])
+            (Task::Explain(Box::new((explain, sections))), vec![column])
         }
         ast::Statement::LockTable(_) => (Task::Lock, Vec::new()),
         ast::Statement::Call(call) => {

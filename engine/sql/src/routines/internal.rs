@@ -40,6 +40,10 @@ impl Runner<'_> {
             ("sextant_add_extension", [Datum::Text(name), Datum::Text(files)]) => {
                 Box::pin(self.add_extension(name, files)).await
             }
+            ("sextant_set_postgres_version", [Datum::Int4(number)]) => {
+                Box::pin(self.set_postgres_version(*number)).await
+            }
+            _ if name.ends_with("_stats") => Box::pin(self.change_statistics(name, args)).await,
             ("sextant_remove_extension", [Datum::Text(name)]) => Box::pin(self.remove_extension(name)).await,
             ("pg_extension_config_dump", [Datum::Oid(relation), Datum::Text(condition)]) => {
                 Box::pin(self.mark_for_dumps(*relation, condition)).await
@@ -55,6 +59,16 @@ impl Runner<'_> {
                 Ok(())
             }
         }
+    }
+
+    async fn set_postgres_version(&mut self, number: i32) -> SqlResult<()> {
+        let version = number.to_string().parse()?;
+        if !self.db.catalog.view(Some(self.txn)).is_superuser(self.ctx.role()) {
+            let message = "must be superuser to change the volume's PostgreSQL version";
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        self.ctx.refuse_if_read_only("sextant_set_postgres_version()")?;
+        self.db.catalog.set_postgres_version(self.txn, version).await
     }
 }
 

@@ -19,7 +19,7 @@ use sextant_resources::sync::Mutex;
 use sextant_session::{OpenDatabase, ParsedStatement, SessionContext};
 use sextant_tables::txn::Isolation;
 use sextant_tables::yielding::run_without_waiting;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, PostgresVersion, SqlError, SqlResult, SqlType};
 
 use super::cache::SessionRoutines;
 use super::runner::Runner;
@@ -175,6 +175,18 @@ impl QueryLayer for SqlLayer {
 
     fn relation_columns(&self, oid: u32) -> Option<&'static [(&'static str, SqlType)]> {
         BuiltinQueryLayer.relation_columns(oid)
+    }
+
+    fn relation_columns_in(
+        &self,
+        version: PostgresVersion,
+        oid: u32,
+    ) -> Option<&'static [(&'static str, SqlType)]> {
+        BuiltinQueryLayer.relation_columns_in(version, oid)
+    }
+
+    fn relation_oid_in(&self, version: PostgresVersion, schema: Option<&str>, name: &str) -> Option<u32> {
+        BuiltinQueryLayer.relation_oid_in(version, schema, name)
     }
 
     fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32> {

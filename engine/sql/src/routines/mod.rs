@@ -46,6 +46,7 @@ mod runner;
 mod session_objects;
 mod settings;
 mod sql;
+mod statistics;
 mod tablefunc;
 mod transaction_control;
 mod trigger;

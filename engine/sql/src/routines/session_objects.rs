@@ -17,6 +17,7 @@ pub(super) type Runnable = (Arc<PreparedPlan>, Vec<Datum>);
 
 fn undefined_statement(name: &str) -> SqlError {
     SqlError::new("26000", format!("prepared statement \"{name}\" does not exist"))
+        .routine("FetchPreparedStatement")
 }
 
 fn refuse_parameters(plan: &PreparedPlan, given: usize) -> SqlResult<()> {
@@ -140,6 +141,7 @@ impl Runner<'_> {
         let plan = prepare(self.db, &self.ctx, Some(self.txn), statement, &types).await?;
         let types = plan.parameter_oids().collect();
         statements.put(name, PreparedInfo { statement: text, created: now_micros(), types, from_sql: true });
+        statements.set_result_columns(name, &plan.columns);
         statements.set_plan(name, plan);
         statements.record_routine_change(name);
         Ok(())

@@ -2,7 +2,7 @@
 explain (costs off) select id from orders where state = 'paid' order by id desc limit 5;
 --> Limit
 -->   ->  Index Scan Backward using orders_pkey on orders
--->         Filter: (state = 'paid')
+-->         Filter: (state = 'paid'::text)
 
 explain (costs off) select id from orders where courier = 14 order by id desc limit 2;
 --> Limit
@@ -116,14 +116,14 @@ explain (costs off) select id from orders where courier in (select id from custo
 -->               Filter: (courier IN (SubPlan 0))
 -->   SubPlan 0
 -->     ->  Seq Scan on customers
--->           Filter: (country = 'k1')
+-->           Filter: (country = 'k1'::text)
 
 explain (costs off) select min(id) from orders where state = 'paid';
 --> Aggregate
 -->   ->  Limit
 -->         ->  Index Scan using orders_pkey on orders
 -->               Index Cond: (id IS NOT NULL)
--->               Filter: (state = 'paid')
+-->               Filter: (state = 'paid'::text)
 
 explain (costs off) select distinct on (customer) id from orders order by customer, placed desc, id limit 2;
 --> Limit
@@ -140,7 +140,7 @@ explain (costs off) select o.id, s.label from orders o join states s on s.name =
 -->         Sort Key: o.shipped
 -->         ->  Nested Loop
 -->               ->  Seq Scan on states s
--->                     Filter: (label = 'Paid')
+-->                     Filter: (label = 'Paid'::text)
 -->               ->  Limit
 -->                     ->  Index Scan using orders_state_shipped_idx on orders o
 -->                           Index Cond: (state = $outer1)
@@ -151,7 +151,7 @@ explain (costs off) select o.id from states s, orders o where s.name = o.state a
 -->         Sort Key: o.shipped
 -->         ->  Nested Loop
 -->               ->  Seq Scan on states s
--->                     Filter: (label IN ('New', 'Sent'))
+-->                     Filter: (label = ANY ('{New,Sent}'::text[]))
 -->               ->  Limit
 -->                     ->  Index Scan using orders_state_shipped_idx on orders o
 -->                           Index Cond: (state = $outer1)

@@ -11,7 +11,7 @@ explain (costs off) select id from orders where customer = 7 or courier = 14;
 explain (costs off) update orders set state = 'paid' where id = 7 or courier in (14, 21);
 --> Update on orders
 -->   ->  Bitmap Heap Scan on orders
--->         Filter: ((id = 7) OR (courier IN (14, 21)))
+-->         Filter: ((id = 7) OR (courier = ANY ('{14,21}'::integer[])))
 -->         ->  BitmapOr
 -->               ->  Bitmap Index Scan on orders_pkey
 -->                     Index Cond: (id = 7)
@@ -32,7 +32,7 @@ explain (costs off) select id from orders where placed + 1 = abs(7 - 21) or plac
 explain (costs off) select customer from orders where customer = 7 or customer in (9, 8) order by customer;
 --> Index Only Scan using orders_customer_placed_id_idx on orders
 -->   Index Cond: ((customer = 7) OR (customer IN (9, 8)))
--->   Filter: ((customer = 7) OR (customer IN (9, 8)))
+-->   Filter: ((customer = 7) OR (customer = ANY ('{9,8}'::integer[])))
 
 explain (costs off) select id from orders where (customer, placed) in ((7, 1), (8, 101));
 --> Index Only Scan using orders_customer_placed_id_idx on orders
@@ -79,7 +79,7 @@ explain (costs off) select id from customers where starts_with(mail, 'c12');
 explain (costs off) select id from customers where mail like 'c1' || '2%';
 --> Index Scan using customers_mail_key on customers
 -->   Index Cond: (mail >= 'c12' AND mail < 'c13')
--->   Filter: (mail ~~ 'c12%')
+-->   Filter: (mail ~~ 'c12%'::text)
 
 explain (costs off) select id from orders where ctid in (select ctid from orders where courier = 14);
 --> Filter
@@ -106,24 +106,24 @@ create view paid with (security_barrier) as select * from orders where state = '
 explain (costs off) select id from paid where id in (1, 4);
 --> Index Scan using orders_pkey on orders
 -->   Index Cond: (id IN (1, 4))
--->   Filter: (state = 'paid')
+-->   Filter: (state = 'paid'::text)
 
 -- A regular expression with a literal start is a range.
 explain (costs off) select id from customers where mail ~ '^c123?@';
 --> Index Scan using customers_mail_key on customers
 -->   Index Cond: (mail >= 'c12' AND mail < 'c13')
--->   Filter: (mail ~ '^c123?@')
+-->   Filter: (mail ~ '^c123?@'::text)
 
 explain (costs off) select id from customers where mail ~ '^c12@|^c7@';
 --> Seq Scan on customers
--->   Filter: (mail ~ '^c12@|^c7@')
+-->   Filter: (mail ~ '^c12@|^c7@'::text)
 
 create index unsent on orders (placed) where state in ('new', 'paid');
 
 explain (costs off) select id from orders where state = 'paid' and placed = 7;
 --> Index Scan using unsent on orders
 -->   Index Cond: (placed = 7)
--->   Filter: (state = 'paid')
+-->   Filter: (state = 'paid'::text)
 
 explain (costs off) select id from orders where state = any ('{paid,new}') and placed = 7;
 --> Index Scan using unsent on orders
@@ -131,7 +131,7 @@ explain (costs off) select id from orders where state = any ('{paid,new}') and p
 
 explain (costs off) select id from orders where state in ('paid', 'sent') and placed = 7;
 --> Seq Scan on orders
--->   Filter: ((state IN ('paid', 'sent')) AND (placed = 7))
+-->   Filter: ((state = ANY ('{paid,sent}'::text[])) AND (placed = 7))
 
 -- A routine that is not inlined can supply a key, or be one.
 create table pages (id int primary key, title text);

@@ -99,4 +99,4 @@ explain (costs off) select courier, rank() over (order by courier) as r from ord
 --> Limit
 -->   ->  WindowAgg
 -->         ->  Index Scan using orders_courier_idx on orders
--->               Filter: (state = 'paid')
+-->               Filter: (state = 'paid'::text)

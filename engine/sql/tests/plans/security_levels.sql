@@ -22,18 +22,18 @@ set role clerk_k1;
 explain (costs off) select mail from customers where id = 8;
 --> Index Scan using customers_pkey on customers
 -->   Index Cond: (id = 8)
--->   Filter: (country = right(current_user(), 2))
+-->   Filter: (country = right(CURRENT_USER, 2))
 
 explain (costs off) select id from customers where mail ^@ 'c8@' for update;
 --> Index Scan using customers_mail_key on customers
 -->   Index Cond: (mail >= 'c8@' AND mail < 'c8A')
--->   Filter: ((country = right(current_user(), 2)) AND (mail ^@ 'c8@'))
+-->   Filter: ((country = right(CURRENT_USER, 2)) AND (mail ^@ 'c8@'::text))
 
 explain (costs off) update customers set mail = null where id in (1, 8);
 --> Update on customers
 -->   ->  Index Scan using customers_pkey on customers
 -->         Index Cond: (id IN (1, 8))
--->         Filter: (country = right(current_user(), 2))
+-->         Filter: (country = right(CURRENT_USER, 2))
 
 explain (costs off) select c.mail from orders o join customers c on c.id = o.customer where o.id = 7;
 --> Hash Join
@@ -43,40 +43,40 @@ explain (costs off) select c.mail from orders o join customers c on c.id = o.cus
 -->         Index Cond: (id = 7)
 -->   ->  Index Scan using customers_pkey on customers c
 -->         Index Cond: (id = $outer1)
--->         Filter: (country = right(current_user(), 2))
+-->         Filter: (country = right(CURRENT_USER, 2))
 -->   ->  Seq Scan on customers c
--->         Filter: (country = right(current_user(), 2))
+-->         Filter: (country = right(CURRENT_USER, 2))
 
 -- Any other condition follows in a node of its own.
 explain (costs off) select id from customers where upper(mail) = 'C8@EXAMPLE.ORG';
 --> Filter
--->   Filter: (upper(mail) = 'C8@EXAMPLE.ORG')
+-->   Filter: (upper(mail) = 'C8@EXAMPLE.ORG'::text)
 -->   ->  Seq Scan on customers
--->         Filter: (country = right(current_user(), 2))
+-->         Filter: (country = right(CURRENT_USER, 2))
 
 explain (costs off) select id from customers where id < 10 and mail like 'c8%' for update;
 --> LockRows
 -->   ->  Filter
--->         Filter: (mail ~~ 'c8%')
+-->         Filter: (mail ~~ 'c8%'::text)
 -->         ->  Index Scan using customers_pkey on customers
 -->               Index Cond: (id < 10)
--->               Filter: (country = right(current_user(), 2))
+-->               Filter: (country = right(CURRENT_USER, 2))
 
 explain (costs off) delete from customers where id = 8 and mail like 'c8%';
 --> Delete on customers
 -->   ->  Filter
--->         Filter: (mail ~~ 'c8%')
+-->         Filter: (mail ~~ 'c8%'::text)
 -->         ->  Index Scan using customers_pkey on customers
 -->               Index Cond: (id = 8)
--->               Filter: (country = right(current_user(), 2))
+-->               Filter: (country = right(CURRENT_USER, 2))
 
 -- One without columns is evaluated once, so that its error does not depend on a hidden row.
 explain (costs off) select id from customers where id = 8 and 8 / length(current_user) > 0;
 --> Filter
--->   Filter: ((8 / length(current_user())) > 0)
+-->   Filter: ((8 / length(CURRENT_USER)) > 0)
 -->   ->  Index Scan using customers_pkey on customers
 -->         Index Cond: (id = 8)
--->         Filter: (country = right(current_user(), 2))
+-->         Filter: (country = right(CURRENT_USER, 2))
 
 -- A leakproof condition enters a barrier view, unless its column is computed by an operation that can fail.
 explain (costs off) select placed from gifts where id = 500 and speed = 2;
@@ -129,19 +129,19 @@ explain (costs off) select mail from customers where id % 100 = 8;
 --> Filter
 -->   Filter: ((id % 100) = 8)
 -->   ->  Index Scan using large on customers
--->         Index Cond: (country = right(current_user(), 2))
+-->         Index Cond: (country = right(CURRENT_USER, 2))
 
 -- The leakproof parts of an OR use indexes, and so does a routine that reads no column.
 explain (costs off) select mail from customers where id = 1 and mail like 'c%' or id = 8 and mail like '%g';
 --> Filter
--->   Filter: (((id = 1) AND (mail ~~ 'c%')) OR ((id = 8) AND (mail ~~ '%g')))
+-->   Filter: (((id = 1) AND (mail ~~ 'c%'::text)) OR ((id = 8) AND (mail ~~ '%g'::text)))
 -->   ->  Index Scan using customers_pkey on customers
 -->         Index Cond: ((id = 1) OR (id = 8))
--->         Filter: ((country = right(current_user(), 2)) AND ((id = 1) OR (id = 8)))
+-->         Filter: ((country = right(CURRENT_USER, 2)) AND ((id = 1) OR (id = 8)))
 
 explain (costs off) select country from customers where id = 1 or mail = own_mail();
 --> Bitmap Heap Scan on customers
--->   Filter: ((country = right(current_user(), 2)) AND ((id = 1) OR (mail = own_mail())))
+-->   Filter: ((country = right(CURRENT_USER, 2)) AND ((id = 1) OR (mail = own_mail())))
 -->   ->  BitmapOr
 -->         ->  Bitmap Index Scan on customers_pkey
 -->               Index Cond: (id = 1)
@@ -152,4 +152,4 @@ explain (costs off) select country from customers where id = 1 or mail = own_mai
 explain (costs off) select id from loud where mail = 'C8@EXAMPLE.ORG';
 --> Index Scan using customers_upper_idx on customers
 -->   Index Cond: (upper(mail) = 'C8@EXAMPLE.ORG')
--->   Filter: (country <> 'k0')
+-->   Filter: (country <> 'k0'::text)

@@ -65,7 +65,7 @@ explain (costs off) select id from orders o where exists (select from customers 
 -->   ->  Seq Scan on orders o
 -->   ->  Index Scan using customers_pkey on customers c
 -->         Index Cond: (id = $outer1)
--->         Filter: (mail = 'c7@example.org')
+-->         Filter: (mail = 'c7@example.org'::text)
 -->   ->  Index Scan using customers_mail_key on customers c
 -->         Index Cond: (mail = 'c7@example.org')
 

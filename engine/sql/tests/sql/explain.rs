@@ -204,7 +204,7 @@ async fn other_formats_say_the_same() {
           "Alias": "t",
           "Actual Rows": 3000,
           "Actual Loops": 1,
-          "Filter": "(s <> '<\\\"\n')",
+          "Filter": "(s <> '<\\\"\n'::text)",
           "Rows Removed by Filter": 0,
           "Vectorized Filter": true,
           "List Peak Memory Usage": 1
@@ -253,7 +253,7 @@ async fn other_formats_say_the_same() {
             "          <Async-Capable>false</Async-Capable>",
             "          <Relation-Name>t</Relation-Name>",
             "          <Alias>x</Alias>",
-            "          <Filter>(s &lt; '&amp;')</Filter>",
+            "          <Filter>(s &lt; '&amp;'::text)</Filter>",
             "        </Plan>",
             "      </Plans>",
             "    </Plan>",

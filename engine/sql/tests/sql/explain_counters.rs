@@ -81,8 +81,8 @@ async fn rows_that_storage_omits_count_once_when_a_chunk_falls_back() {
 async fn a_tid_constant_is_shown_as_a_tid() {
     let mut c = tables().await;
     let plan = analyzed(&mut c, "select id from t where ctid <> '(1,2)'").await;
-    assert!(plan.contains("<> '(1,2)')"), "{plan}");
-    assert_lines(&mut c, "select id from t where ctid = '(1,2)'", &["TID Cond: (ctid = '(1,2)')"]).await;
+    assert!(plan.contains("<> '(1,2)'::tid)"), "{plan}");
+    assert_lines(&mut c, "select id from t where ctid = '(1,2)'", &["TID Cond: (ctid = '(1,2)'::tid)"]).await;
 }
 
 #[tokio::test]

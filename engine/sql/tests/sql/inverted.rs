@@ -203,8 +203,8 @@ async fn conditions_that_are_served() {
     }
     assert_eq!(
         c.sql("explain (costs off) select * from d where one @> '{\"a\": 1}' and one ? 'b' and id < 9").await,
-        "Bitmap Heap Scan on d\n  Recheck Cond: ((one @> '{\"a\": 1}') AND (one ? 'b'))\n  Filter: (id < 9)\n  \
-         ->  Bitmap Index Scan on d_one\n        Index Cond: ((one @> '{\"a\": 1}') AND (one ? 'b'))"
+        "Bitmap Heap Scan on d\n  Recheck Cond: ((one @> '{\"a\": 1}'::jsonb) AND (one ? 'b'::text))\n  Filter: (id < 9)\n  \
+         ->  Bitmap Index Scan on d_one\n        Index Cond: ((one @> '{\"a\": 1}'::jsonb) AND (one ? 'b'::text))"
     );
 }
 

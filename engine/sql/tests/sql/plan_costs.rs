@@ -191,7 +191,7 @@ async fn ranges_of_ctid_up_to_relpages_divide_a_table_evenly() {
     }
     let plan = plan_of(&mut c, "delete from narrow where ctid >= '(1,0)' and ctid < '(2,0)'").await;
     assert!(
-        plan.contains("Tid Range Scan") && plan.contains("(ctid >= '(1,0)' AND ctid < '(2,0)')"),
+        plan.contains("Tid Range Scan") && plan.contains("(ctid >= '(1,0)'::tid AND ctid < '(2,0)'::tid)"),
         "{plan}"
     );
 }

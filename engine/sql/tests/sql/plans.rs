@@ -12,7 +12,7 @@ async fn access_paths() {
         ("select * from t where id = 5", "Index Scan using t_pkey on t\n  Index Cond: (id = 5)"),
         (
             "select * from t where id = $1 and c = 'x'",
-            "Index Scan using t_pkey on t\n  Index Cond: (id = $1)\n  Filter: (c = 'x')",
+            "Index Scan using t_pkey on t\n  Index Cond: (id = $1)\n  Filter: (c = 'x'::bpchar)",
         ),
         (
             "select * from t where 5 < id and id <= 9",
@@ -26,9 +26,9 @@ async fn access_paths() {
         ),
         (
             "select count(*) from t where k between 1 and 2 or k >= 5 and c < 'x'",
-            "Aggregate\n  ->  Index Scan using t_k on t\n        Index Cond: ((k >= 1 AND k <= 2) OR (k >= 5))\n        Filter: (((k >= 1) AND (k <= 2)) OR ((k >= 5) AND (c < 'x')))",
+            "Aggregate\n  ->  Index Scan using t_k on t\n        Index Cond: ((k >= 1 AND k <= 2) OR (k >= 5))\n        Filter: (((k >= 1) AND (k <= 2)) OR ((k >= 5) AND (c < 'x'::bpchar)))",
         ),
-        ("select * from t where k = 1 or c = 'x'", "Seq Scan on t\n  Filter: ((k = 1) OR (c = 'x'))"),
+        ("select * from t where k = 1 or c = 'x'", "Seq Scan on t\n  Filter: ((k = 1) OR (c = 'x'::bpchar))"),
         ("select * from t where k + 1 = 2", "Seq Scan on t\n  Filter: ((k + 1) = 2)"),
         ("select * from t where id <> 1", "Seq Scan on t\n  Filter: (id <> 1)"),
         ("select id from t order by id limit 1", "Limit\n  ->  Index Only Scan using t_pkey on t"),
@@ -50,7 +50,7 @@ async fn access_paths() {
             "update t set k = 1 where id = 2",
             "Update on t\n  ->  Index Scan using t_pkey on t\n        Index Cond: (id = 2)",
         ),
-        ("insert into t values (1)", "Insert on t\n  ->  Values Scan"),
+        ("insert into t values (1)", "Insert on t\n  ->  Result"),
         (
             "select min(k) from t",
             "Aggregate\n  ->  Limit\n        ->  Index Only Scan using t_k on t\n              Index Cond: (k IS NOT NULL)",
@@ -62,7 +62,10 @@ async fn access_paths() {
         ),
         ("select min(c) from t", "Aggregate\n  ->  Seq Scan on t"),
         // So few rows match that an index scan in `id` order would read most of the table.
-        ("select min(id) from t where c = 'x'", "Aggregate\n  ->  Seq Scan on t\n        Filter: (c = 'x')"),
+        (
+            "select min(id) from t where c = 'x'",
+            "Aggregate\n  ->  Seq Scan on t\n        Filter: (c = 'x'::bpchar)",
+        ),
         (
             "select * from t where id = any ($1)",
             "Index Scan using t_pkey on t\n  Index Cond: (id = ANY ($1))\n  Fallback: Seq Scan",

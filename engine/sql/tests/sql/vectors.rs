@@ -257,5 +257,5 @@ async fn a_scan_compares_a_date_with_a_timestamp_as_two_dates() {
         }
     }
     let plan = c.sql("explain select a from v where d < date '2000-01-05' + interval '12 hours'").await;
-    assert!(plan.contains("(d <= '2000-01-05')"), "{plan}");
+    assert!(plan.contains("(d <= '2000-01-05'::date)"), "{plan}");
 }

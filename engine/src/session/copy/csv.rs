@@ -17,7 +17,7 @@ pub(super) struct Syntax {
 pub(super) fn fields(line: &str, syntax: Syntax, null: &str, out: &mut Fields) -> SqlResult<()> {
     let mut rest = line;
     loop {
-        let start = out.text.len();
+        let (start, written) = (out.text.len(), rest);
         let mut was_quoted = false;
         let is_last = loop {
             let Some(at) = memchr2(syntax.delimiter, syntax.quote, rest.as_bytes()) else {
@@ -33,7 +33,8 @@ pub(super) fn fields(line: &str, syntax: Syntax, null: &str, out: &mut Fields) -
             was_quoted = true;
             rest = quoted(rest, syntax, &mut out.text)?;
         };
-        let is_null = !was_quoted && &out.text[start..] == null;
+        let is_null = !was_quoted
+            && (&out.text[start..] == null || out.takes_default(&written[..out.text.len() - start]));
         if is_null {
             out.text.truncate(start);
         }

@@ -46,6 +46,8 @@ pub(in crate::session) struct Lines {
     number: u64,
     begun: bool,
     ended: bool,
+    /// Whether `\.` is data in CSV, and must be alone on its line in the text format.
+    has_strict_marker: bool,
 }
 
 /// The result of scanning for a line end.
@@ -75,7 +77,13 @@ impl Lines {
             number: 0,
             begun: false,
             ended: false,
+            has_strict_marker: false,
         }
+    }
+
+    /// Applies the rules of a version for the end-of-data marker.
+    pub(in crate::session) fn following(self, version: sextant_values::PostgresVersion) -> Lines {
+        Lines { has_strict_marker: version >= sextant_values::PostgresVersion::V18, ..self }
     }
 
     /// Appends input data and discards the current line.
@@ -173,7 +181,10 @@ impl Lines {
     }
 
     fn end_of_csv(&mut self, quote: u8, escape: u8, last: bool) -> SqlResult<Stop> {
-        if self.at == self.start && self.text.as_bytes().get(self.at) == Some(&b'\\') {
+        if !self.has_strict_marker
+            && self.at == self.start
+            && self.text.as_bytes().get(self.at) == Some(&b'\\')
+        {
             match self.mark(last)? {
                 // The backslash is ordinary data, not an end-of-data marker.
                 Stop::Line(..) => {}
@@ -258,11 +269,15 @@ impl Lines {
         if is_csv && bytes.get(1) != Some(&b'.') {
             return Ok(Stop::Line(0, 0));
         }
+        let malformed = if self.has_strict_marker { "is not alone on its line" } else { "corrupt" };
+        if self.has_strict_marker && self.at != self.start {
+            return wrong(malformed);
+        }
         if end == 3 {
             match bytes.get(2) {
                 Some(b'\r') => {}
                 Some(b'\n') => return wrong(OTHER_STYLE),
-                _ => return wrong("corrupt"),
+                _ => return wrong(malformed),
             }
         }
         match (self.line_end, bytes.get(end)) {
@@ -273,7 +288,7 @@ impl Lines {
                 let message = format!("end-of-copy marker {OTHER_STYLE}");
                 Err(SqlError::new(sqlstate::BAD_COPY_FORMAT, message))
             }
-            _ => wrong("corrupt"),
+            _ => wrong(malformed),
         }
     }
 }

@@ -52,9 +52,30 @@ pub(super) struct Format {
 pub(super) struct Fields {
     text: String,
     ends: Vec<Option<usize>>,
+    /// The string that stands for a column's default, and the positions of the fields that are written so. These count as NULL.
+    default_marker: Option<String>,
+    defaults: Vec<usize>,
 }
 
 impl Fields {
+    pub(super) fn for_statement(spec: &CopySpec) -> Fields {
+        Fields { default_marker: spec.default_marker().map(str::to_owned), ..Fields::default() }
+    }
+
+    /// Returns the positions of the fields that stand for defaults, if the statement has a marker for them.
+    pub(super) fn defaults(&self) -> Option<&[usize]> {
+        self.default_marker.as_ref().map(|_| &self.defaults[..])
+    }
+
+    /// Records the next field as a default if `written` is the marker.
+    fn takes_default(&mut self, written: &str) -> bool {
+        let is_marker = self.default_marker.as_deref() == Some(written);
+        if is_marker {
+            self.defaults.push(self.ends.len());
+        }
+        is_marker
+    }
+
     fn end(&mut self, null: bool) {
         self.ends.push((!null).then_some(self.text.len()));
     }
@@ -96,6 +117,7 @@ impl Format {
     pub(super) fn split(&self, line: &str, fields: &mut Fields) -> SqlResult<()> {
         fields.text.clear();
         fields.ends.clear();
+        fields.defaults.clear();
         match self.layout {
             Layout::Text => text::fields(line, self.delimiter, &self.null, fields),
             Layout::Csv { quote, escape } => csv::fields(

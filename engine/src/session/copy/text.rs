@@ -42,7 +42,7 @@ pub(super) fn fields(line: &str, delimiter: u8, null: &str, out: &mut Fields) ->
                 }
             }
         };
-        let is_null = &line[start..at] == null;
+        let is_null = &line[start..at] == null || out.takes_default(&line[start..at]);
         match bytes {
             _ if is_null => out.text.truncate(before),
             Some(bytes) => out.text.push_str(utf8(&bytes)?),

@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_sql::{Identity, SessionInfo, SettingInfo, SettingSource, TransactionModes};
-use sextant_values::{FormatSettings, SqlError, SqlResult, sqlstate};
+use sextant_values::{FormatSettings, PostgresVersion, SqlError, SqlResult, sqlstate};
 
 pub use auto_conf::conf_line;
 pub(crate) use reload::SettingsLoader;
@@ -47,6 +47,8 @@ pub(crate) use value::printable_ascii;
 use super::codes::CANT_CHANGE_PARAMETER;
 
 type Value = Cow<'static, str>;
+
+const VERSION: &str = "sextant.postgres_version";
 
 /// The identifier of a setting.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -136,6 +138,8 @@ pub struct Settings {
     roles: BTreeMap<String, Identity>,
     /// The present names of those that have been renamed or dropped since.
     renamed_roles: BTreeMap<String, String>,
+    /// The default of `sextant.postgres_version`.
+    volume_version: PostgresVersion,
 }
 
 fn unrecognized(name: &str) -> SqlError {
@@ -425,10 +429,14 @@ impl Settings {
             }
             self.generation += 1;
             self.modes = None;
-            if key.setting().is_some_and(|setting| setting.name == "sextant.postgres_version") {
+            if key.setting().is_some_and(|setting| setting.name == VERSION) {
                 self.follow_postgres_version(key);
             }
         }
+    }
+
+    fn reported_version(&self) -> PostgresVersion {
+        self.get(VERSION).parse().unwrap_or_default()
     }
 
     /// Replaces the major version in the settings that report the server's version.
@@ -486,7 +494,11 @@ impl Settings {
 
     /// Returns all listed settings with their current values, for SHOW ALL and pg_settings.
     pub fn all(&self) -> impl Iterator<Item = SettingInfo> {
-        let listed = TABLE.iter().enumerate().filter(|(_, setting)| setting.listed);
+        let version = self.reported_version();
+        let listed = TABLE
+            .iter()
+            .enumerate()
+            .filter(move |(_, setting)| setting.listed && version.is_in(setting.versions));
         listed.map(|(at, setting)| {
             let key = Key::Known(at);
             info(setting, self.value(&key), &self.value_at_start(&key))
@@ -559,7 +571,8 @@ impl Settings {
         if self.changed.replace(false) == Some(false) {
             return;
         }
-        for (at, setting) in TABLE.iter().enumerate().filter(|(_, setting)| setting.reported) {
+        let version = self.reported_version();
+        for (at, setting) in TABLE.iter().enumerate().filter(|(_, setting)| setting.is_reported_in(version)) {
             let value = self.value(&Key::Known(at));
             if self.reported.get(&at).map(AsRef::as_ref) != Some(value) {
                 report(setting.name, value);

@@ -228,6 +228,15 @@ impl Settings {
         Ok(key.setting().map_or_else(|| name.to_ascii_lowercase(), |setting| setting.name.to_owned()))
     }
 
+    /// Makes the volume's version the default of a new session.
+    pub(in crate::session) fn set_volume_version(&mut self, version: sextant_values::PostgresVersion) {
+        if std::mem::replace(&mut self.volume_version, version) != version
+            && let Ok(key) = key(super::VERSION)
+        {
+            self.replace_initial_value(&key, version.to_string().into(), SettingSource::Default);
+        }
+    }
+
     pub(super) fn apply_system_values(&mut self, system: Arc<SystemValues>) {
         self.take_on(system, Receiver::New);
     }
@@ -246,7 +255,13 @@ impl Settings {
             if is_overridden || key.setting().is_some_and(|setting| !receiver.takes(setting)) {
                 continue;
             }
-            let default = (Cow::Borrowed(key.default()), SettingSource::Default);
+            let is_version = key.setting().is_some_and(|setting| setting.name == super::VERSION);
+            let default = if is_version {
+                self.volume_version.to_string().into()
+            } else {
+                Cow::Borrowed(key.default())
+            };
+            let default = (default, SettingSource::Default);
             let (value, source) = system.0.get(key).cloned().unwrap_or(default);
             self.replace_initial_value(key, value, source);
         }

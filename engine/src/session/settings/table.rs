@@ -1,4 +1,4 @@
-//! Every setting of PostgreSQL 15 with its type, range and default, loaded from `settings.tsv`. Drivers and scripts query them by
+//! Every setting of PostgreSQL 15, 17 and 18 with its type, range and default, loaded from `settings.tsv`. Drivers and scripts query them by
 //! name and parse the values. An empty column in that file means "not specified".
 
 use std::cmp::Ordering;
@@ -103,6 +103,8 @@ pub(super) struct Setting {
     pub(super) context: Context,
     pub(super) category: &'static str,
     pub(super) about: &'static str,
+    /// The range of versions that list the setting, such as `17..`. SET and SHOW know it in all.
+    pub(super) versions: &'static str,
     pub(super) reported: bool,
     pub(super) listed: bool,
     pub(super) reset_by_all: bool,
@@ -113,6 +115,11 @@ pub(super) static TABLE: LazyLock<Vec<Setting>> =
     LazyLock::new(|| include_str!("settings.tsv").lines().skip(1).map(setting).collect());
 
 impl Setting {
+    /// Whether ParameterStatus reports the setting in a version.
+    pub(super) fn is_reported_in(&self, version: sextant_values::PostgresVersion) -> bool {
+        self.reported || self.name == "search_path" && version >= sextant_values::PostgresVersion::V18
+    }
+
     pub(super) fn is_superuser_only(&self) -> bool {
         matches!(self.context, Context::Superuser | Context::SuperuserBackend)
     }
@@ -167,6 +174,7 @@ fn setting(line: &'static str) -> Setting {
         context,
         category,
         about,
+        versions: next(),
         reported: REPORTED.contains(&name),
         listed: !UNLISTED.contains(&name),
         reset_by_all: !KEPT.contains(&name),

@@ -23,6 +23,7 @@ pub(super) fn is_ignored(setting: &str, value: &str) -> bool {
             !matches!(value.split('.').next(), Some("" | "C" | "POSIX" | "en_US"))
         }
         "password_encryption" => value == "md5",
+        "scram_iterations" => value != "4096",
         "timezone_abbreviations" => value != "Default",
         _ => false,
     }
@@ -135,6 +136,14 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
             Ok(if is_ascii { "SQL_ASCII" } else { encoding.name() }.to_owned())
         }
         "application_name" => Ok(printable_ascii(value)),
+        "createrole_self_grant"
+            if !value.trim().is_empty()
+                && !value
+                    .split(',')
+                    .all(|word| ["set", "inherit"].contains(&word.trim().to_ascii_lowercase().as_str())) =>
+        {
+            Err(invalid(name, value).hint("Available values: set, inherit."))
+        }
         "DateStyle" => sextant_sql::date_style(value, now),
         "TimeZone" | "cron.timezone" | "log_timezone" => {
             TimeZone::parse(value.trim()).map(|zone| zone.name().to_owned()).map_err(|_| invalid(name, value))

@@ -143,13 +143,14 @@ pub(super) fn index_users(finder: &Finder<'_>, oid: u32) -> Found {
     Some([vec![oid], referencing_tables(finder, index.table)?].concat())
 }
 
-pub(super) fn constraint_owner(finder: &Finder<'_>, oid: u32) -> Found {
-    let oid = stored_oid(oid);
+pub(super) fn constraint_owner(finder: &Finder<'_>, shown: u32) -> Found {
+    let oid = stored_oid(shown);
     if finder.view.relation(oid).is_some() {
         return Some(vec![oid]);
     }
+    let owner = finder.view.constraint_owner(oid).or_else(|| Some(finder.view.not_null_by_oid(shown)?.owner));
     // The constraint of a constraint trigger is stored under the trigger's OID.
-    Some([Vec::from_iter(finder.view.constraint_owner(oid)), trigger_owner(finder, oid)?].concat())
+    Some([Vec::from_iter(owner), trigger_owner(finder, oid)?].concat())
 }
 
 pub(super) fn constraint_owners_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
@@ -157,7 +158,9 @@ pub(super) fn constraint_owners_named(finder: &Finder<'_>, name: &NamePattern) -
         let schema = finder.view.relation(*owner).map(|table| table.name().0);
         finder.scope.zip(schema).is_none_or(|(schemas, schema)| schemas.contains(&schema))
     };
-    let owners = finder.view.owners_of_constraints_named(name.whole()?).into_iter().filter(is_in_scope);
+    let (view, whole) = (finder.view, name.whole()?);
+    let owners = [view.owners_of_constraints_named(whole), view.possible_not_null_owners(whole)];
+    let owners = owners.into_iter().flatten().filter(is_in_scope);
     Some(owners.chain(finder.relations_named(name)).chain(trigger_owners_named(finder, name)?).collect())
 }
 

@@ -66,12 +66,37 @@ pub enum DatabaseCounter {
 
 /// The counters of one table or index.
 #[derive(Debug, Default)]
-pub struct RelationStats(Counters<RELATION_COUNTERS>);
+pub struct RelationStats(Counters<RELATION_COUNTERS>, LastScan);
+
+/// The time of the last scan, in microseconds since 2000-01-01 UTC. The coarse clock is cheap enough for every index lookup, and its few
+/// ticks let concurrent scans share the cache line.
+#[derive(Debug, Default)]
+struct LastScan(AtomicI64);
+
+impl LastScan {
+    fn set_to_now(&self) {
+        const SECONDS_BEFORE_2000: i64 = 946_684_800;
+        let now = rustix::time::clock_gettime(rustix::time::ClockId::RealtimeCoarse);
+        let now = (now.tv_sec - SECONDS_BEFORE_2000) * 1_000_000 + now.tv_nsec / 1000;
+        if self.0.load(Relaxed) != now {
+            self.0.store(now, Relaxed);
+        }
+    }
+}
 
 impl RelationStats {
     #[inline]
     pub fn add(&self, counter: RelationCounter, count: u64) {
         self.0.add(counter as usize, count);
+        if counter == RelationCounter::Scans {
+            self.1.set_to_now();
+        }
+    }
+
+    /// Returns the time of the last scan in microseconds since 2000-01-01 UTC, or 0.
+    #[must_use]
+    pub fn last_scan(&self) -> i64 {
+        self.1.0.load(Relaxed)
     }
 
     #[must_use]
@@ -94,6 +119,7 @@ impl RelationStats {
 
     pub fn reset(&self) {
         self.0.reset();
+        self.1.0.store(0, Relaxed);
     }
 }
 

@@ -51,7 +51,9 @@ impl Source {
 
     pub(super) fn load(&self) -> Workload {
         match &self.origin {
-            Origin::File(path) => Workload { cases: file::read(path), is_recorded: true, is_exact: true },
+            Origin::File(path) => {
+                Workload { cases: file::read_for_sextant(path), is_recorded: true, is_exact: true }
+            }
             Origin::Seed(generate, seed) => generate(*seed),
         }
     }

@@ -1,4 +1,5 @@
--- Prints postgres15.txt, the built-in objects of PostgreSQL 15. Run it with psql -qAtX in a new database.
+-- Prints postgresN.txt, the built-in objects of PostgreSQL N. Run it with psql -qAtX in a new database, on a server that has loaded
+-- pg_stat_statements.
 -- A line has a kind, an entry and the expected result, with tabs between them.
 
 -- Returns the type that a client sees for an expression, or NULL if the expression is not valid.
@@ -27,6 +28,18 @@ create function pg_temp.argument(parameter oid) returns text language sql as $$
     from pg_type where oid = parameter
 $$;
 
+-- Whether PostgreSQL knows an option of a statement. Any error but a syntax error shows that it does.
+create function pg_temp.is_known(statement text) returns bool language plpgsql as $$
+begin
+    execute regexp_replace(statement, 'std(in|out)', '''/dev/null''');
+    return true;
+exception
+    when syntax_error then return false;
+    when others then return true;
+end $$;
+
+create extension pg_stat_statements;
+create table t (a int primary key);
 create type mood as enum ('calm');
 create type pair as (a int, b int);
 
@@ -34,6 +47,29 @@ with relations as (
     select oid, oid::regclass::text as name, relkind from pg_class
     where relnamespace in ('pg_catalog'::regnamespace, 'information_schema'::regnamespace)
       and relkind in ('r', 'v') and relname not like '\_%'
+       or relname in ('pg_stat_statements', 'pg_stat_statements_info')
+),
+-- The options of the utility commands in any version. No catalog lists them, so they come from the manual.
+options (statement) as (
+    select format(form, unnest(options)) from (values
+        ('vacuum (%s) t', array['full', 'freeze', 'verbose', 'analyze', 'disable_page_skipping', 'skip_locked', 'index_cleanup auto',
+            'process_main false', 'process_toast false', 'truncate false', 'parallel 0', 'skip_database_stats',
+            $$buffer_usage_limit '1MB'$$]),
+        ('vacuum (%s)', array['only_database_stats']),
+        ('analyze (%s) t', array['verbose', 'skip_locked', $$buffer_usage_limit '1MB'$$]),
+        ('%s only t', array['vacuum', 'analyze']),
+        ('cluster (%s) t using t_pkey', array['verbose']),
+        ('reindex (%s) table t', array['verbose', 'concurrently', 'tablespace pg_default']),
+        ('reindex %s', array['index t_pkey', 'schema public', 'database', 'system']),
+        ('explain (%s) table t', array['analyze', 'verbose', 'costs off', 'settings', 'generic_plan', 'buffers', 'analyze, serialize text',
+            'analyze, serialize binary', 'analyze, wal', 'analyze, timing off', 'summary', 'memory', 'format json', 'format xml', 'format yaml']),
+        ('copy t from stdin (%s)', array['format csv', 'freeze false', $$delimiter ';'$$, $$null '-'$$, $$default '-'$$, 'header match',
+            $$format csv, quote '#'$$, $$format csv, escape '#'$$, 'format csv, force_not_null (a)', 'format csv, force_not_null *',
+            'format csv, force_null (a)', 'format csv, force_null *', 'on_error ignore', 'on_error ignore, reject_limit 1',
+            $$encoding 'latin1'$$, 'log_verbosity verbose']),
+        ('copy t to stdout (%s)', array['format binary', 'header', 'format csv, force_quote (a)', 'format csv, force_quote *']),
+        ('discard %s', array['plans', 'sequences', 'temp'])
+    ) as commands (form, options)
 ),
 -- The manual does not describe the functions that only implement something else.
 helpers (oid) as (
@@ -79,6 +115,11 @@ entries (kind, entry, result) as (
     union all
     select 'rows', name, 'some' from relations
     where relkind = 'r' and query_to_xml(format('select from %s limit 1', name), false, true, '')::text <> ''
+    union all
+    select 'key', format('%s (%s)', r.name, substring(pg_get_constraintdef(c.oid) from '\((.*)\)')), contype::text
+    from relations r join pg_constraint c on conrelid = r.oid and contype in ('p', 'u')
+    union all
+    select 'option', statement, 'accepted' from options where pg_temp.is_known(statement)
     union all
     select 'setting', name, vartype from pg_settings
 )

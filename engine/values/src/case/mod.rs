@@ -6,7 +6,7 @@ mod icu;
 use std::borrow::Cow;
 
 use crate::Collation;
-use crate::collation::CaseLanguage;
+use crate::collation::{CaseLanguage, known};
 
 /// The case rules of a collation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,10 +21,37 @@ pub(crate) enum CaseRules {
     Icu(Option<CaseLanguage>),
 }
 
+/// Implements `casefold`. The C library has no case folding, so its collations use the lower case.
+pub(crate) fn fold(text: &str, collation: Collation) -> String {
+    let rules = CaseRules::of(collation);
+    let is_full = matches!(rules, CaseRules::Icu(_));
+    if !is_full && collation.oid != known::PG_C_UTF8 {
+        return rules.lower(text);
+    }
+    let is_turkic = rules == CaseRules::Icu(Some(CaseLanguage::Turkic));
+    let mut folded = String::with_capacity(text.len());
+    for c in text.chars() {
+        sextant_resources::checkpoint();
+        let full = c.to_lowercase().flat_map(char::to_uppercase).flat_map(char::to_lowercase);
+        match c {
+            'I' | 'ı' if is_turkic || c == 'ı' => folded.push('ı'),
+            'İ' if is_turkic || !is_full => folded.push(if is_turkic { 'i' } else { c }),
+            // Cherokee folds to its capital letters.
+            '\u{13A0}'..='\u{13FD}' | '\u{AB70}'..='\u{ABBF}' => folded.extend(c.to_uppercase()),
+            _ if is_full || full.clone().count() == 1 => folded.extend(full),
+            _ => folded.push(rules.lower_letter(c)),
+        }
+    }
+    folded
+}
+
 impl CaseRules {
     #[inline]
     pub(crate) fn of(collation: Collation) -> CaseRules {
         if collation.order.is_byte_order() {
+            if collation.oid == known::PG_UNICODE_FAST {
+                return CaseRules::Icu(None);
+            }
             return if collation.has_ascii_classes() { CaseRules::Ascii } else { CaseRules::Letters };
         }
         match collation.order.case_language() {

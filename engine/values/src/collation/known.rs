@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use sextant_resources::Lazy;
 
 use super::{C_COLLATION, Collation, DEFAULT_COLLATION, TextOrder};
-use crate::SqlResult;
+use crate::{PostgresVersion, SqlResult};
 
 /// ICU's locales, as PostgreSQL 15 lists them. OIDs derive from positions in this list, so new locales must be appended.
 const LOCALES: &str = include_str!("locales.txt");
@@ -15,6 +15,11 @@ pub const FIRST_ICU: u32 = 14_000;
 /// The first OID of collations named like `de_DE` and `de_DE.utf8`. Each locale with a language and a country
 /// has two.
 pub(super) const FIRST_OF_COUNTRIES: u32 = 15_000;
+
+/// The collations of the provider `builtin`, which sort by bytes and have Unicode's simple or full case rules.
+pub const PG_C_UTF8: u32 = 811;
+pub const PG_UNICODE_FAST: u32 = 6411;
+const UNICODE: u32 = 963;
 
 /// A built-in collation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,6 +33,16 @@ pub struct BuiltinCollation {
 }
 
 impl BuiltinCollation {
+    /// Returns the first version that has the collation. A volume of an earlier one may have its own with that name.
+    #[must_use]
+    pub fn first_version(&self) -> PostgresVersion {
+        match self.oid {
+            PG_C_UTF8 | UNICODE => PostgresVersion::V17,
+            PG_UNICODE_FAST => PostgresVersion::V18,
+            _ => PostgresVersion::V15,
+        }
+    }
+
     /// Returns the collation with its sort order. For the default collation, the database's order applies instead of the one
     /// returned.
     pub fn collation(&self) -> SqlResult<Collation> {
@@ -44,6 +59,9 @@ static ALL: Lazy<Vec<BuiltinCollation>> = Lazy::new(|| {
         known(951, "POSIX", None),
         known(952, "ucs_basic", None),
         known(953, "C.utf8", None),
+        known(PG_C_UTF8, "pg_c_utf8", None),
+        known(PG_UNICODE_FAST, "pg_unicode_fast", None),
+        known(UNICODE, "unicode", Some("und")),
     ];
     let mut of_country = FIRST_OF_COUNTRIES;
     for (oid, locale) in (FIRST_ICU..).zip(LOCALES.split_ascii_whitespace()) {

@@ -20,6 +20,8 @@ pub use order::{ICU_VERSION, TextOrder};
 
 /// The OID of the "default" collation, which means the database's collation.
 pub const DEFAULT_COLLATION: u32 = 100;
+/// The version of the provider `builtin`. It also marks a user's collation of that provider with the locale C.UTF-8.
+pub const BUILTIN_PROVIDER_VERSION: &str = "1";
 /// The OID of the "C" collation.
 pub const C_COLLATION: u32 = 950;
 

@@ -10,6 +10,10 @@ fn out_of_range() -> SqlError {
 
 /// Adds an interval to a timestamp. Months are added first, and the day is clamped to the end of the resulting month.
 pub(crate) fn timestamp_plus_interval(us: i64, by: Interval) -> SqlResult<i64> {
+    if let Some(is_positive) = by.infinite_sign() {
+        let end = if is_positive { i64::MAX } else { i64::MIN };
+        return if is_infinite(us) && us != end { Err(out_of_range()) } else { Ok(end) };
+    }
     if is_infinite(us) {
         return Ok(us);
     }
@@ -26,6 +30,9 @@ pub(crate) fn timestamp_plus_interval(us: i64, by: Interval) -> SqlResult<i64> {
 /// Adds an interval to a timestamptz. Months and days are added in the local time of `zone`, so adding a day keeps the time of
 /// day.
 pub(crate) fn timestamptz_plus_interval(utc: i64, by: Interval, zone: &TimeZone) -> SqlResult<i64> {
+    if by.infinite_sign().is_some() {
+        return timestamp_plus_interval(utc, by);
+    }
     let mut utc = utc;
     for step in [Interval { days: 0, micros: 0, ..by }, Interval { months: 0, micros: 0, ..by }] {
         if step != Interval::default() {
@@ -35,11 +42,15 @@ pub(crate) fn timestamptz_plus_interval(utc: i64, by: Interval, zone: &TimeZone)
     timestamp_plus_interval(utc, Interval::from_micros(by.micros))
 }
 
+/// Returns `a - b` if one of the timestamps is infinite.
+pub(crate) fn infinite_difference(a: i64, b: i64) -> Option<SqlResult<Interval>> {
+    Interval::infinite_sum(is_infinite(a).then_some(a > 0), is_infinite(b).then_some(b < 0))
+}
+
 /// Subtracts timestamp `b` from `a`. The result has whole 24-hour periods as days.
 pub(crate) fn timestamp_difference(a: i64, b: i64) -> SqlResult<Interval> {
-    if is_infinite(a) || is_infinite(b) {
-        let message = "cannot subtract infinite timestamps";
-        return Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, message));
+    if let Some(difference) = infinite_difference(a, b) {
+        return difference;
     }
     let micros = a.checked_sub(b).ok_or_else(super::interval::out_of_range)?;
     Interval::from_micros(micros).justify_hours()
@@ -61,6 +72,9 @@ pub(crate) fn date_plus_time(date: i32, time: i64) -> SqlResult<i64> {
 /// Returns `a - b` in years, months and days, like SQL's `age(a, b)`.
 #[must_use]
 pub fn age(a: i64, b: i64) -> Interval {
+    if let Some(Ok(difference)) = infinite_difference(a, b) {
+        return difference;
+    }
     let (late, early) = if a < b { (b, a) } else { (a, b) };
     let split = |us: i64| {
         let (year, month, day) = civil_from_days(us.div_euclid(USECS_PER_DAY) + EPOCH_DAYS);
@@ -90,6 +104,12 @@ pub(crate) fn date_bin(stride: Interval, us: i64, origin: i64) -> SqlResult<i64>
     if is_infinite(origin) {
         return Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, "origin out of range"));
     }
+    if stride.infinite_sign().is_some() {
+        return Err(SqlError::new(
+            sqlstate::DATETIME_OVERFLOW,
+            "timestamps cannot be binned into infinite intervals",
+        ));
+    }
     if stride.months != 0 {
         return Err(SqlError::new(
             sqlstate::FEATURE_NOT_SUPPORTED,
@@ -101,5 +121,9 @@ pub(crate) fn date_bin(stride: Interval, us: i64, origin: i64) -> SqlResult<i64>
         return Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, "stride must be greater than zero"));
     }
     let since = us.checked_sub(origin).ok_or_else(super::interval::out_of_range)?;
-    since.checked_sub(since.rem_euclid(stride)).map(|since| origin + since).ok_or_else(out_of_range)
+    since
+        .checked_sub(since.rem_euclid(stride))
+        .and_then(|since| origin.checked_add(since))
+        .ok_or_else(out_of_range)
+        .and_then(checked_timestamp)
 }

@@ -49,6 +49,12 @@ pub(crate) fn cast_datetime(value: &Datum, to: SqlType, zone: &TimeZone) -> SqlR
             Datum::TimeTz(TimeTz { time: *time, west: -zone.offset_at(zone.to_utc(today + time)) })
         }
         (Datum::TimeTz(time), oids::TIME) => Datum::Time(time.time),
+        (Datum::Interval(interval), oids::TIME) if interval.infinite_sign().is_some() => {
+            return Err(crate::SqlError::new(
+                crate::sqlstate::DATETIME_OVERFLOW,
+                "cannot convert infinite interval to time",
+            ));
+        }
         (Datum::Interval(interval), oids::TIME) => Datum::Time(interval.micros.rem_euclid(USECS_PER_DAY)),
         (same, _) => same.clone(),
     })

@@ -24,7 +24,7 @@ mod zone;
 
 pub use arithmetic::age;
 pub(crate) use arithmetic::{
-    date_bin, date_plus_time, time_plus, timestamp_difference, timestamp_plus_interval,
+    date_bin, date_plus_time, infinite_difference, time_plus, timestamp_difference, timestamp_plus_interval,
     timestamptz_plus_interval,
 };
 pub use calendar::{date_parts, make_date};
@@ -112,6 +112,6 @@ pub fn round_to_precision(us: i64, digits: u32) -> i64 {
     if is_infinite(us) || unit == 1 {
         return us;
     }
-    let rounded = (us.abs() + unit / 2) / unit * unit;
+    let rounded = us.abs().saturating_add(unit / 2) / unit * unit;
     if us < 0 { -rounded } else { rounded }
 }

@@ -151,6 +151,7 @@ pub(crate) fn interval_part(word: &str, interval: Interval) -> SqlResult<Extract
     let part = match unit {
         Unit::Day => Some(whole(i64::from(days))),
         Unit::Month => Some(whole(rest)),
+        Unit::Week => Some(whole(i64::from(days / 7))),
         Unit::Quarter => Some(whole(rest / 3 + 1)),
         Unit::Year => Some(whole(years)),
         Unit::Decade => Some(whole(years / 10)),
@@ -163,5 +164,15 @@ pub(crate) fn interval_part(word: &str, interval: Interval) -> SqlResult<Extract
         }
         _ => of_time(unit, micros),
     };
-    part.ok_or_else(|| Unit::unsupported(word, SqlType::INTERVAL.name()))
+    let part = part.ok_or_else(|| Unit::unsupported(word, SqlType::INTERVAL.name()))?;
+    // The other fields oscillate.
+    let grows = matches!(
+        unit,
+        Unit::Hour | Unit::Day | Unit::Year | Unit::Decade | Unit::Century | Unit::Millennium | Unit::Epoch
+    );
+    Ok(match interval.infinite_sign() {
+        Some(is_positive) if grows => ExtractedField::Infinite(is_positive),
+        Some(_) => ExtractedField::Unknown,
+        None => part,
+    })
 }

@@ -62,7 +62,7 @@ pub(crate) fn truncate_interval(word: &str, of: Interval) -> SqlResult<Interval>
     let unit = Unit::from_name(word, name)?;
     let months = |step: i32| Interval { months: of.months / step * step, days: 0, micros: 0 };
     let time = |step: i64| Interval { micros: of.micros / step * step, ..of };
-    Ok(match unit {
+    let truncated = match unit {
         Unit::Millennium => months(12_000),
         Unit::Century => months(1200),
         Unit::Decade => months(120),
@@ -80,5 +80,6 @@ pub(crate) fn truncate_interval(word: &str, of: Interval) -> SqlResult<Interval>
             return Err(error.detail("Months usually have fractional weeks."));
         }
         _ => return Err(Unit::unsupported(word, name)),
-    })
+    };
+    Ok(if of.infinite_sign().is_some() { of } else { truncated })
 }

@@ -47,7 +47,7 @@ const LENGTHS: &[(Unit, &str)] = &[
     (Unit::Year, "y yr yrs year years"),
     (Unit::Decade, "dec decs decade decades"),
     (Unit::Century, "c cent century centuries"),
-    (Unit::Millennium, "mil mils millennia millennium"),
+    (Unit::Millennium, "mil mils millennia millennium millenniums"),
 ];
 
 /// The additional fields that can be extracted from a date or timestamp.

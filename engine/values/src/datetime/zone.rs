@@ -128,7 +128,7 @@ impl TimeZone {
     }
 
     /// Looks up a time zone abbreviation case-insensitively.
-    pub(super) fn abbreviated(name: &str) -> Option<TimeZone> {
+    pub(crate) fn abbreviated(name: &str) -> Option<TimeZone> {
         Some(match abbreviation::lookup_abbreviation(&name.to_ascii_lowercase())? {
             AbbreviationDefinition::Offset(offset) => TimeZone::fixed(name, offset),
             AbbreviationDefinition::Of(zone) => TimeZone {

@@ -147,6 +147,9 @@ fn position(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     only_one_dimension(array, "searching for elements in multidimensional arrays is not supported")?;
     let start = match a.get(2) {
         None => 0,
+        Some(_) if array.items.is_empty() || a[1].is_null() && !array.items.iter().any(Datum::is_null) => {
+            return Ok(Datum::Null);
+        }
         Some(Datum::Null) => {
             return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, "initial position must not be null"));
         }

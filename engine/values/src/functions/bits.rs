@@ -43,9 +43,7 @@ fn substring(d: &Datum, start: i64, len: Option<i64>) -> SqlResult<Datum> {
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     let (of, new, start) = (bits(&a[0]), bits(&a[1]), int(&a[2]));
     let len = a.get(3).map_or(i64::from(new.len()), int);
-    if start <= 0 {
-        return Err(SqlError::new("22011", "negative substring length not allowed"));
-    }
+    super::strings::check_overlay(start, len)?;
     let (head, tail) = (start - 1, start.saturating_add(len) - 1);
     let [head, tail] = [head, tail].map(|n| n.clamp(0, of.len().into()) as u32);
     Ok(Datum::bits(of.window(0, head).followed_by(new).followed_by(&of.window(tail.into(), of.len() - tail))))

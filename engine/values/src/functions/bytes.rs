@@ -39,14 +39,20 @@ fn substring(of: &[u8], start: i64, len: Option<i64>) -> SqlResult<Datum> {
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     let (of, new, start) = (bytes(&a[0]), bytes(&a[1]), int(&a[2]));
     let len = a.get(3).map_or(new.len() as i64, int);
-    if start <= 0 {
-        return Err(SqlError::new("22011", "negative substring length not allowed"));
-    }
+    super::strings::check_overlay(start, len)?;
     let place = |n: i64| (n.max(1) - 1).min(of.len() as i64) as usize;
     Ok(bytea([&of[..place(start)], new, &of[place(start.saturating_add(len))..]].concat()))
 }
 
 /// Returns the 1-based position of `what` in `of`, or 0 if it does not occur.
+/// Extends the first argument with leading zeros to the size of an integer type.
+fn padded<const N: usize>(a: &[Datum], type_name: &str) -> SqlResult<[u8; N]> {
+    let (given, mut all) = (bytes(&a[0]), [0; N]);
+    let start = N.checked_sub(given.len()).ok_or_else(|| SqlError::out_of_range(type_name))?;
+    all[start..].copy_from_slice(given);
+    Ok(all)
+}
+
 fn position(of: &[u8], what: &[u8]) -> usize {
     if what.is_empty() {
         return 1;
@@ -206,6 +212,7 @@ fn is_like(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[
+    function!("reverse", [BYTEA] -> BYTEA, |_, a| Ok(Datum::Bytea(bytes(&a[0]).iter().rev().copied().collect::<Vec<u8>>().into()))),
     function!("~~", [BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("~~", [BYTEA, BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("like_escape", [BYTEA, BYTEA] -> BYTEA, |_, a| {
@@ -226,6 +233,12 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("substring", [BYTEA, INT4, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), Some(int(&a[2])))),
     function!("substr", [BYTEA, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), None)),
     function!("substr", [BYTEA, INT4, INT4] -> BYTEA, |_, a| substring(bytes(&a[0]), int(&a[1]), Some(int(&a[2])))),
+    function!("_int2_to_bytea", [INT2] -> BYTEA, |_, a| Ok(bytea(&int(&a[0]).to_be_bytes()[6..]))),
+    function!("_int4_to_bytea", [INT4] -> BYTEA, |_, a| Ok(bytea(&int(&a[0]).to_be_bytes()[4..]))),
+    function!("_int8_to_bytea", [INT8] -> BYTEA, |_, a| Ok(bytea(int(&a[0]).to_be_bytes()))),
+    function!("_bytea_to_int2", [BYTEA] -> INT2, |_, a| Ok(Datum::Int2(i16::from_be_bytes(padded(a, "smallint")?)))),
+    function!("_bytea_to_int4", [BYTEA] -> INT4, |_, a| Ok(Datum::Int4(i32::from_be_bytes(padded(a, "integer")?)))),
+    function!("_bytea_to_int8", [BYTEA] -> INT8, |_, a| Ok(Datum::Int8(i64::from_be_bytes(padded(a, "bigint")?)))),
     function!("overlay", [BYTEA, BYTEA, INT4] -> BYTEA, |_, a| overlay(a)),
     function!("overlay", [BYTEA, BYTEA, INT4, INT4] -> BYTEA, |_, a| overlay(a)),
     function!("btrim", [BYTEA, BYTEA] -> BYTEA, |_, a| Ok(trimmed(a, true, true))),

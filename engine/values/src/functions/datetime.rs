@@ -26,6 +26,9 @@ fn plus(cx: &CallContext<'_>, to: &Datum, by: Interval) -> SqlResult<Datum> {
         Datum::TimestampTz(us) => {
             datetime::timestamptz_plus_interval(*us, by, cx.timezone()).map(Datum::TimestampTz)
         }
+        Datum::Time(_) | Datum::TimeTz(_) if by.infinite_sign().is_some() => {
+            Err(overflow("cannot add infinite interval to time"))
+        }
         Datum::Time(time) => Ok(Datum::Time(datetime::time_plus(*time, by.micros))),
         Datum::TimeTz(TimeTz { time, west }) => {
             Ok(Datum::TimeTz(TimeTz { time: datetime::time_plus(*time, by.micros), west: *west }))
@@ -76,10 +79,7 @@ fn age_of(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         d => raw_integer(d),
     };
     let (a, b) = (local(&a[0]), local(&a[1]));
-    if is_infinite(a) || is_infinite(b) {
-        return Err(overflow("cannot subtract infinite timestamps"));
-    }
-    Ok(Datum::Interval(age(a, b)))
+    datetime::infinite_difference(a, b).unwrap_or_else(|| Ok(age(a, b))).map(Datum::Interval)
 }
 
 fn part(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<ExtractedField> {
@@ -134,20 +134,37 @@ fn zone_of(d: &Datum) -> SqlResult<TimeZone> {
         let message = format!("interval time zone \"{shown}\" must not include months or days");
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
     }
-    Ok(TimeZone::at_offset((offset.micros / 1_000_000) as i32))
+    let seconds = i32::try_from(offset.micros / 1_000_000)
+        .map_err(|_| SqlError::new(sqlstate::DATETIME_OVERFLOW, "time zone displacement out of range"))?;
+    Ok(TimeZone::at_offset(seconds))
 }
 
 fn at_zone(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let zone = zone_of(&a[0])?;
-    Ok(match &a[1] {
-        Datum::Timestamp(us) => Datum::TimestampTz(zone.to_utc(*us)),
-        Datum::TimestampTz(us) => Datum::Timestamp(zone.to_local(*us)),
+    in_zone(&zone_of(&a[0])?, &a[1])
+}
+
+fn at_local(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    in_zone(cx.formatting.timezone(), &a[0])
+}
+
+fn in_zone(zone: &TimeZone, value: &Datum) -> SqlResult<Datum> {
+    let checked = |us| if datetime::is_infinite(us) { Ok(us) } else { datetime::checked_timestamp(us) };
+    Ok(match value {
+        Datum::Timestamp(us) => Datum::TimestampTz(checked(zone.to_utc(*us))?),
+        Datum::TimestampTz(us) => Datum::Timestamp(checked(zone.to_local(*us))?),
         other => {
             let west = -zone.offset_at(crate::now_micros());
             let local = timetz(other).utc_micros() - i64::from(west) * 1_000_000;
             Datum::TimeTz(TimeTz { time: local.rem_euclid(crate::USECS_PER_DAY), west })
         }
     })
+}
+
+/// Implements `date_add` and `date_subtract`, whose optional third argument replaces the session's time zone.
+fn add_in_zone(cx: &CallContext<'_>, a: &[Datum], subtracts: bool) -> SqlResult<Datum> {
+    let by = if subtracts { interval(&a[1]).neg()? } else { interval(&a[1]) };
+    let zone = a.get(2).map_or_else(|| Ok(cx.timezone().clone()), zone_of)?;
+    datetime::timestamptz_plus_interval(raw_integer(&a[0]), by, &zone).map(Datum::TimestampTz)
 }
 
 /// Implements OVERLAPS. The end of a period may be given as an interval, and one endpoint of each period may be NULL.
@@ -188,7 +205,7 @@ fn overlaps(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn is_finite(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::Bool(match &a[0] {
         Datum::Date(date) => !matches!(*date, i32::MIN | i32::MAX),
-        Datum::Interval(_) => true,
+        Datum::Interval(interval) => interval.infinite_sign().is_none(),
         other => !is_infinite(raw_integer(other)),
     }))
 }
@@ -287,9 +304,16 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("date_bin", [INTERVAL, TIMESTAMPTZ, TIMESTAMPTZ] -> TIMESTAMPTZ, |_, a| {
         datetime::date_bin(interval(&a[0]), raw_integer(&a[1]), raw_integer(&a[2])).map(Datum::TimestampTz)
     }),
+    function!(stable "date_add", [TIMESTAMPTZ, INTERVAL] -> TIMESTAMPTZ, |cx, a| add_in_zone(cx, a, false)),
+    function!("date_add", [TIMESTAMPTZ, INTERVAL, TEXT] -> TIMESTAMPTZ, |cx, a| add_in_zone(cx, a, false)),
+    function!(stable "date_subtract", [TIMESTAMPTZ, INTERVAL] -> TIMESTAMPTZ, |cx, a| add_in_zone(cx, a, true)),
+    function!("date_subtract", [TIMESTAMPTZ, INTERVAL, TEXT] -> TIMESTAMPTZ, |cx, a| add_in_zone(cx, a, true)),
     function!("timezone", [TEXT, TIMESTAMP] -> TIMESTAMPTZ, at_zone),
     function!("timezone", [TEXT, TIMESTAMPTZ] -> TIMESTAMP, at_zone),
     function!(stable "timezone", [TEXT, TIMETZ] -> TIMETZ, at_zone),
+    function!(stable "timezone", [TIMESTAMP] -> TIMESTAMPTZ, at_local),
+    function!(stable "timezone", [TIMESTAMPTZ] -> TIMESTAMP, at_local),
+    function!(stable "timezone", [TIMETZ] -> TIMETZ, at_local),
     function!("timezone", [INTERVAL, TIMESTAMP] -> TIMESTAMPTZ, at_zone),
     function!("timezone", [INTERVAL, TIMESTAMPTZ] -> TIMESTAMP, at_zone),
     function!("timezone", [INTERVAL, TIMETZ] -> TIMETZ, at_zone),

@@ -188,7 +188,7 @@ fn parse_identifiers(text: &str, strict: bool) -> SqlResult<Datum> {
             names.push(Datum::text(name));
             rest = behind;
         } else {
-            let starts = |c: char| c == '_' || c.is_alphabetic();
+            let starts = |c: char| c == '_' || c.is_ascii_alphabetic() || !c.is_ascii();
             let goes_on = |c: char| starts(c) || c.is_ascii_digit() || c == '$';
             let end = rest.find(|c: char| !goes_on(c)).unwrap_or(rest.len());
             if !rest.starts_with(starts) {

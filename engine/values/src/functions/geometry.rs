@@ -108,8 +108,10 @@ pub(super) static PREDICATES_AND_DISTANCES: &[&[Function<ScalarBody>]] = &[
     asks!(">>", |a, b| a.has_relative_position(">>", b); POINT POINT),
     asks!("<<|", |a, b| a.has_relative_position("<<|", b); POINT POINT),
     asks!("|>>", |a, b| a.has_relative_position("|>>", b); POINT POINT),
-    asks!("<^", |a, b| a.has_relative_position("<<|", b); POINT POINT, BOX BOX),
-    asks!(">^", |a, b| a.has_relative_position("|>>", b); POINT POINT, BOX BOX),
+    asks!("<^", |a, b| a.has_relative_position("<<|", b); POINT POINT),
+    asks!(">^", |a, b| a.has_relative_position("|>>", b); POINT POINT),
+    asks!("<^", |a, b| a.has_relative_position("<^", b); BOX BOX),
+    asks!(">^", |a, b| b.has_relative_position("<^", a); BOX BOX),
     asks!("&&", |a, b| a.overlaps(b); BOX BOX, POLYGON POLYGON, CIRCLE CIRCLE),
     asks!("?#", |a, b| a.overlaps(b); BOX BOX, LINE BOX, LINE LINE, LSEG BOX, LSEG LINE, LSEG LSEG, PATH PATH),
     asks!("@>", |a, b| a.contains(b); BOX BOX, BOX POINT, PATH POINT, POLYGON POLYGON, POLYGON POINT,
@@ -130,6 +132,26 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("_coordinate", [POINT, INT4] -> FLOAT8, |_, a| {
         let point = point(&a[0])?;
         number([point.x, point.y].get(usize::try_from(int(&a[1])).unwrap_or(usize::MAX)).copied())
+    }),
+    function!("_corner", [BOX, INT4] -> POINT, |_, a| {
+        let Shape::Box(corners) = shape(&a[0])? else { return Ok(Datum::Null) };
+        let corner = usize::try_from(int(&a[1])).ok().and_then(|n| corners.get(n));
+        corner.map_or(Ok(Datum::Null), |corner| shape_datum(Shape::Point(*corner)))
+    }),
+    // As in PostgreSQL, an assignment of NULL or to NULL changes nothing.
+    function!(nullable "_with_coordinate", [POINT, INT4, FLOAT8] -> POINT, |_, a| {
+        if a[1].is_null() {
+            return Err(SqlError::new(crate::sqlstate::NULL_NOT_ALLOWED, "array subscript in assignment must not be null"));
+        }
+        if a[0].is_null() || a[2].is_null() {
+            return Ok(a[0].clone());
+        }
+        let (old, new) = (point(&a[0])?, float(&a[2]));
+        match int(&a[1]) {
+            0 => shape_datum(Shape::Point(Point::new(new, old.y))),
+            1 => shape_datum(Shape::Point(Point::new(old.x, new))),
+            _ => Err(SqlError::new(crate::sqlstate::ARRAY_SUBSCRIPT_ERROR, "array subscript out of range")),
+        }
     }),
     function!("+", [POINT, POINT] -> POINT, |_, a| moved(a, |a, b| Ok(a.plus(b)))),
     function!("+", [BOX, POINT] -> BOX, |_, a| moved(a, |a, b| Ok(a.plus(b)))),

@@ -58,8 +58,8 @@ fn element(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
 
 /// Returns the JSON value at a path, which is given as a text array or as the remaining arguments.
 fn at_path(a: &[Datum]) -> SqlResult<Option<Document<'_>>> {
-    let steps = match &a[1] {
-        Datum::Array(path) => &path.items[..],
+    let steps = match a.get(1) {
+        Some(Datum::Array(path)) => &path.items[..],
         _ => &a[1..],
     };
     match steps.iter().map(Datum::as_str).collect::<Option<SmallVec<[&str; 8]>>>() {
@@ -182,6 +182,16 @@ fn record(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(records.pop().unwrap_or_default())
 }
 
+/// Implements `jsonb_populate_record_valid`.
+fn fits_record(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let of_row = CallContext { result: cx.types[0], ..*cx };
+    match record(&of_row, a) {
+        // Data exceptions and violated constraints of domains show that the value does not fit.
+        Err(error) if !matches!(&error.sqlstate[..2], "22" | "23") => Err(error),
+        outcome => Ok(Datum::Bool(outcome.is_ok())),
+    }
+}
+
 fn record_set(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let name =
         if matches!(a[1], Datum::Jsonb(_)) { "jsonb_populate_recordset" } else { "json_populate_recordset" };
@@ -260,7 +270,8 @@ macro_rules! common {
             Function { strict: true, ..function!($path_text, variadic [$ty, TEXT] -> TEXT, |_, a| text_part(at_path(a)?)) },
             function!($type, [$ty] -> TEXT, |_, a| type_name(a)),
             function!($length, [$ty] -> INT4, |_, a| array_length(a)),
-            function!($strip, [$ty] -> $ty, |_, a| without_nulls(document(a)?)),
+            function!($strip, [$ty] -> $ty, |_, a| without_nulls(document(a)?, false)),
+            function!($strip, [$ty, BOOL] -> $ty, |_, a| without_nulls(document(a)?, a[1].is_true())),
             Function { strict: false, ..function!(stable $populate, [ANYELEMENT, $ty] -> ANYELEMENT, record) },
         )*]
     };
@@ -275,6 +286,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = common! {
 
 /// The functions that convert any SQL value to JSON.
 pub(super) static TO_JSON_FUNCTIONS: &[Function<ScalarBody>] = &[
+    Function {
+        strict: false,
+        ..function!(stable "jsonb_populate_record_valid", [ANYELEMENT, JSONB] -> BOOL, fits_record)
+    },
     function!(stable "to_json", [ANYELEMENT] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY] -> JSON, to_json),
     function!(stable "array_to_json", [ANYARRAY, BOOL] -> JSON, to_json),

@@ -137,10 +137,13 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("jsonb_exists", [JSONB, TEXT] -> BOOL, |_, a| truth(has(json(&a[0])?, a[1].as_str().unwrap_or_default()))),
     function!("?|", [JSONB, TEXT_ARRAY] -> BOOL, |_, a| truth(has_any(json(&a[0])?, &a[1]))),
     function!("?&", [JSONB, TEXT_ARRAY] -> BOOL, |_, a| truth(has_all(json(&a[0])?, &a[1]))),
+    function!("_jsonb_unless_null", [JSONB] -> JSONB, |_, a| {
+        Ok(if matches!(json(&a[0])?, Json::Null) { Datum::Null } else { a[0].clone() })
+    }),
     function!("||", [JSONB, JSONB] -> JSONB, |_, a| made(concatenated(json(&a[0])?, json(&a[1])?))),
     function!("jsonb_concat", [JSONB, JSONB] -> JSONB, |_, a| made(concatenated(json(&a[0])?, json(&a[1])?))),
     function!("-", [JSONB, TEXT] -> JSONB, |_, a| without_names(a, &[a[1].as_str().unwrap_or_default()])),
-    function!("-", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| without_names(a, &names(&a[1]).collect::<Vec<_>>())),
+    function!("-", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| without_names(a, &steps(&a[1])?.into_iter().flatten().collect::<Vec<_>>())),
     function!("-", [JSONB, INT4] -> JSONB, |_, a| without_element(a)),
     function!("#-", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| change(a, Change::Delete)),
     function!("jsonb_delete_path", [JSONB, TEXT_ARRAY] -> JSONB, |_, a| change(a, Change::Delete)),

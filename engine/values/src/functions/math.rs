@@ -164,8 +164,8 @@ fn width_bucket(a: &[Datum]) -> SqlResult<Datum> {
     // Halve the operands so that the subtractions cannot overflow.
     let part = (value / 2.0 - low / 2.0) / (high / 2.0 - low / 2.0);
     let bucket = match part {
-        part if part < 0.0 => 0,
-        part if part >= 1.0 || value == high => count + 1,
+        _ if (low < high && value < low) || (low > high && value > low) => 0,
+        _ if (low < high && value >= high) || (low > high && value <= high) => count + 1,
         part => ((count as f64 * part) as i64).min(count - 1) + 1,
     };
     i32::try_from(bucket).map(Datum::Int4).map_err(|_| SqlError::out_of_range("integer"))
@@ -238,9 +238,9 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("sinh", [FLOAT8] -> FLOAT8, |_, a| Ok(Datum::Float8(float(&a[0]).sinh()))),
     function!("cosh", [FLOAT8] -> FLOAT8, |_, a| Ok(Datum::Float8(float(&a[0]).cosh()))),
     of_float!("tanh", f64::tanh),
-    of_float!("asinh", f64::asinh),
+    of_float!("asinh", libm::asinh),
     function!("acosh", [FLOAT8] -> FLOAT8, |_, a| {
-        within(float(&a[0]), float(&a[0]) >= 1.0).map(|x| Datum::Float8(x.acosh()))
+        within(float(&a[0]), float(&a[0]) >= 1.0).map(|x| Datum::Float8(libm::acosh(x)))
     }),
     of_float!("atanh", sine f64::atanh),
     function!("width_bucket", [FLOAT8, FLOAT8, FLOAT8, INT4] -> INT4, |_, a| width_bucket(a)),

@@ -8,6 +8,7 @@
 
 mod acl;
 mod armor;
+mod array_order;
 mod arrays;
 mod bits;
 mod bytes;
@@ -19,6 +20,7 @@ mod extremes;
 mod format;
 pub mod generations;
 mod geometry;
+mod hashes;
 mod hstore;
 mod json;
 mod json_build;
@@ -41,6 +43,7 @@ pub mod resolve;
 mod send;
 mod series;
 mod snapshots;
+mod special;
 pub mod sql_json;
 mod strings;
 mod textsearch;
@@ -62,6 +65,7 @@ pub use send::send;
 pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
     [
         armor::ALL,
+        array_order::ALL,
         arrays::ALL,
         bits::ALL,
         bytes::ALL,
@@ -73,6 +77,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
         extremes::ALL,
         format::ALL,
         geometry::ALL,
+        hashes::ALL,
         hstore::ALL,
         json::ALL,
         json::TO_JSON_FUNCTIONS,
@@ -94,6 +99,7 @@ pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
         ranges::BOOLEAN_OPERATORS,
         regexp::ALL,
         snapshots::ALL,
+        special::ALL,
         sql_json::ALL,
         acl::ALL,
         strings::ALL,
@@ -147,3 +153,6 @@ pub use self::SetReturningFunction as RowsFunction;
 pub use self::all_set_returning as all_rows;
 #[deprecated(since = "0.3.0", note = "renamed to `is_extension_function`")]
 pub use self::is_extension_function as is_of_extension;
+
+/// The prefix of the name of a jsonpath variable whose string stands for a date or time, for which JSON has no type.
+pub const DATETIME_VARIABLE: char = '\u{1}';

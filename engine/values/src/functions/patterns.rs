@@ -45,7 +45,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!(stable "to_char", [TIMESTAMP, TEXT] -> TEXT, |_, a| of_timestamp(a, None)),
     function!(stable "to_char", [TIMESTAMPTZ, TEXT] -> TEXT, |cx, a| of_timestamp(a, Some(cx.timezone()))),
     function!(stable "to_char", [INTERVAL, TEXT] -> TEXT, |_, a| {
-        of_moment(&BrokenDownTime::of_interval(interval(&a[0])), &a[1])
+        match interval(&a[0]).infinite_sign() {
+            Some(_) => Ok(Datum::Null),
+            None => of_moment(&BrokenDownTime::of_interval(interval(&a[0])), &a[1]),
+        }
     }),
     function!(stable "to_char", [INT4, TEXT] -> TEXT, |_, a| of_number(NumberToFormat::Integer(int(&a[0])), &a[1])),
     function!(stable "to_char", [INT8, TEXT] -> TEXT, |_, a| of_number(NumberToFormat::Integer(int(&a[0])), &a[1])),

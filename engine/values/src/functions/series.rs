@@ -52,14 +52,19 @@ fn numeric(a: &[Datum]) -> SqlResult<Rows> {
     series(a, Datum::numeric(Numeric::from(1_i64)))
 }
 
-/// Generates a timestamp series by repeatedly adding the step. For timestamptz, the addition uses the session's time zone.
+/// Generates a timestamp series by repeatedly adding the step. For timestamptz, the addition uses the time zone `a[3]`, or the session's.
 fn timestamps(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let (start, stop, step) = (raw_integer(&a[0]), raw_integer(&a[1]), interval(&a[2]));
     if step.total_micros() == 0 {
         return Err(zero());
     }
+    if step.infinite_sign().is_some() {
+        return Err(invalid("step size cannot be infinite".to_owned()));
+    }
     let is_downward = step.total_micros() < 0;
-    let zone = matches!(a[0], Datum::TimestampTz(_)).then(|| cx.timezone().clone());
+    let named =
+        a.get(3).and_then(Datum::as_str).map(crate::TimeZone::from_name_or_abbreviation).transpose()?;
+    let zone = named.or_else(|| matches!(a[0], Datum::TimestampTz(_)).then(|| cx.timezone().clone()));
     let mut next = Some(Ok(start));
     Ok(Box::new(std::iter::from_fn(move || {
         let us = match next.take()? {
@@ -102,6 +107,9 @@ pub(super) static ROWS: &[SetReturningFunction] = &[
     one_column(function!("generate_series", [TIMESTAMP, TIMESTAMP, INTERVAL] -> TIMESTAMP, timestamps)),
     one_column(
         function!(stable "generate_series", [TIMESTAMPTZ, TIMESTAMPTZ, INTERVAL] -> TIMESTAMPTZ, timestamps),
+    ),
+    one_column(
+        function!("generate_series", [TIMESTAMPTZ, TIMESTAMPTZ, INTERVAL, TEXT] -> TIMESTAMPTZ, timestamps),
     ),
 ];
 

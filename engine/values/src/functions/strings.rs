@@ -181,13 +181,19 @@ pub(super) fn translate(s: &str, from: &str, to: &str) -> String {
     s.chars().inspect(|_| sextant_resources::checkpoint_after(from.len())).filter_map(mapped).collect()
 }
 
+/// Checks the start and the length of the part that `overlay` replaces.
+pub(super) fn check_overlay(start: i64, len: i64) -> SqlResult<()> {
+    if start <= 0 {
+        return Err(SqlError::new("22011", "negative substring length not allowed"));
+    }
+    i32::try_from(start + len).map(drop).map_err(|_| SqlError::out_of_range("integer"))
+}
+
 /// Implements `overlay`: replaces a substring that starts at a 1-based character position.
 fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     let (s, new, start) = (text(&a[0]), text(&a[1]), int(&a[2]));
     let len = a.get(3).map_or(new.chars().count() as i64, int);
-    if start <= 0 {
-        return Err(SqlError::new("22011", "negative substring length not allowed"));
-    }
+    check_overlay(start, len)?;
     let head = split_after(s, (start - 1) as usize).0;
     let tail = split_after(s, (start.saturating_add(len).max(1) - 1) as usize).1;
     Ok(Datum::text(Text::concat(&[head, new, tail])))
@@ -305,6 +311,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("lower", [TEXT] -> TEXT, |cx, a| {
         Ok(with_case(case_rules(cx), text(&a[0]), str::make_ascii_lowercase, CaseRules::lower))
     }),
+    function!("casefold", [TEXT] -> TEXT, |cx, a| {
+        let collation = cx.types.first().map(|ty| ty.collation).unwrap_or_default();
+        Ok(Datum::text(crate::case::fold(text(&a[0]), collation)))
+    }),
     function!("upper", [TEXT] -> TEXT, |cx, a| {
         Ok(with_case(case_rules(cx), text(&a[0]), str::make_ascii_uppercase, CaseRules::upper))
     }),
@@ -367,6 +377,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         Ok(Datum::Bool(normalized(text(&a[0]), text(&a[1]))? == text(&a[0])))
     }),
     function!("unistr", [TEXT] -> TEXT, |_, a| unescaped(text(&a[0])).map(Datum::text)),
+    function!("to_bin", [INT4] -> TEXT, |_, a| Ok(Datum::text(format!("{:b}", int(&a[0]) as i32)))),
+    function!("to_bin", [INT8] -> TEXT, |_, a| Ok(Datum::text(format!("{:b}", int(&a[0]))))),
+    function!("to_oct", [INT4] -> TEXT, |_, a| Ok(Datum::text(format!("{:o}", int(&a[0]) as i32)))),
+    function!("to_oct", [INT8] -> TEXT, |_, a| Ok(Datum::text(format!("{:o}", int(&a[0]))))),
     function!("to_hex", [INT4] -> TEXT, |_, a| Ok(Datum::text(format!("{:x}", int(&a[0]) as i32)))),
     function!("to_hex", [INT8] -> TEXT, |_, a| Ok(Datum::text(format!("{:x}", int(&a[0]))))),
     function!("num_nulls", variadic [ANY] -> INT4, |_, a| int4_from_usize(a.iter().filter(|one| one.is_null()).count())),

@@ -291,6 +291,7 @@ impl Shape {
             ">>" => less(top.x, low.x),
             "&>" => up_to(bottom.x, low.x),
             "<<|" => less(high.y, bottom.y),
+            "<^" => up_to(high.y, bottom.y),
             "&<|" => up_to(high.y, top.y),
             "|>>" => less(top.y, low.y),
             _ => up_to(bottom.y, low.y),

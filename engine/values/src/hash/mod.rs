@@ -33,8 +33,8 @@ pub fn partition_hash(value: &Datum, ty: SqlType) -> u64 {
         Datum::Int8(n) | Datum::Timestamp(n) | Datum::TimestampTz(n) | Datum::Time(n) => of_integer(*n),
         Datum::TimeTz(time) => of_integer(time.time) ^ of_word(time.west.cast_unsigned()),
         Datum::Interval(interval) => of_integer(interval.total_micros() as i64),
-        Datum::Float4(f) => of_float(f64::from(*f)),
-        Datum::Float8(f) => of_float(*f),
+        Datum::Float4(f) => float_hash(f64::from(*f), SEED),
+        Datum::Float8(f) => float_hash(*f, SEED),
         Datum::Numeric(n) => of_numeric(n),
         Datum::Text(text) if ty.oid == oids::CHAR => of_integer(char_byte(text).cast_signed().into()),
         Datum::Text(text) if ty.oid == oids::HSTORE => of_hstore(text),
@@ -97,7 +97,11 @@ fn of_bytes(bytes: &[u8]) -> u64 {
 }
 
 fn of_integer(n: i64) -> u64 {
-    of_word(fold_int8_for_hash(n))
+    integer_hash(n, SEED)
+}
+
+pub(crate) fn integer_hash(n: i64, seed: u64) -> u64 {
+    lookup3::hash_word(fold_int8_for_hash(n), seed)
 }
 
 fn of_index_key(value: &Datum, ty: SqlType) -> u64 {
@@ -114,10 +118,10 @@ fn of_text(text: &str, ty: SqlType) -> u64 {
     }
 }
 
-fn of_float(f: f64) -> u64 {
+pub(crate) fn float_hash(f: f64, seed: u64) -> u64 {
     const QUIET_NAN: u64 = 0x7ff8 << 48;
     let bits = if f.is_nan() { QUIET_NAN } else { f.to_bits() };
-    if f == 0.0 { SEED } else { of_bytes(&bits.to_le_bytes()) }
+    if f == 0.0 { seed } else { hash_bytes_extended(&bits.to_le_bytes(), seed) }
 }
 
 /// Hashes the significant base-10000 digits and their weight. The sign does not count.

@@ -80,7 +80,7 @@ fn place(class: GinOperatorClass, expr: &Expr, current: &Place) -> Option<Place>
                 let holds = holds(class, condition, &place);
                 place.needed.push(holds);
             }
-            Accessor::Method(_) | Accessor::Datetime(_) => place.is_part = false,
+            Accessor::Method(_) | Accessor::Datetime(_) | Accessor::Convert(..) => place.is_part = false,
         }
     }
     Some(place)

@@ -156,14 +156,14 @@ fn opened(text: &str) -> SqlResult<JsonContents<'_>> {
     Ok(JsonContents::Object(members))
 }
 
-/// Implements `json_strip_nulls`: removes object members whose value is null.
-pub(super) fn text_without_nulls(text: &str) -> SqlResult<String> {
-    rewrite_text(text, false, &quote)
+/// Implements `json_strip_nulls`: removes object members whose value is null, and with `in_arrays` also null elements.
+pub(super) fn text_without_nulls(text: &str, in_arrays: bool) -> SqlResult<String> {
+    rewrite_text(text, (true, in_arrays), &quote)
 }
 
 /// Replaces each string of a json value, except for the keys.
 pub(crate) fn text_with_mapped_strings(text: &str, map: &dyn Fn(&str) -> String) -> SqlResult<String> {
-    rewrite_text(text, true, &|string, out| quote(&map(string), out))
+    rewrite_text(text, (false, false), &|string, out| quote(&map(string), out))
 }
 
 /// Replaces each string of a jsonb value, except for the keys.
@@ -181,7 +181,7 @@ pub(crate) fn map_strings<'a>(json: Json<'a>, map: &dyn Fn(&str) -> String) -> N
 /// Writes a json value again without white space. `write_string` writes the strings that are not keys.
 fn rewrite_text(
     text: &str,
-    keeps_nulls: bool,
+    (drops_null_members, drops_null_elements): (bool, bool),
     write_string: &dyn Fn(&str, &mut String),
 ) -> SqlResult<String> {
     let (mut scanner, mut out) = (Scanner::new(text), String::new());
@@ -193,7 +193,9 @@ fn rewrite_text(
             continue;
         }
         let pending = key.take();
-        if !keeps_nulls && pending.is_some() && event == Event::Null {
+        let drops_null =
+            if pending.is_some() { drops_null_members } else { drops_null_elements && !out.is_empty() };
+        if drops_null && event == Event::Null {
             continue;
         }
         let is_end = matches!(event, Event::ObjectEnd | Event::ArrayEnd);
@@ -234,6 +236,6 @@ mod tests {
     #[test]
     fn nulls_are_left_out_of_objects_alone() {
         let text = r#"{"a":null, "b":[null, {"c":null}], "d":"\u00e4", "e" : {"f":1, "g":null}}"#;
-        assert_eq!(text_without_nulls(text).unwrap(), r#"{"b":[null,{}],"d":"ä","e":{"f":1}}"#);
+        assert_eq!(text_without_nulls(text, false).unwrap(), r#"{"b":[null,{}],"d":"ä","e":{"f":1}}"#);
     }
 }

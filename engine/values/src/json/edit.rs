@@ -129,19 +129,22 @@ pub(crate) fn concatenated(a: Json<'_>, b: Json<'_>) -> SqlResult<Jsonb> {
 }
 
 /// Implements `json_strip_nulls` and `jsonb_strip_nulls`.
-pub(crate) fn without_nulls(document: Document<'_>) -> SqlResult<Datum> {
+pub(crate) fn without_nulls(document: Document<'_>, in_arrays: bool) -> SqlResult<Datum> {
     match document {
-        Document::JsonText(text) => text_without_nulls(text).map(Datum::text),
-        Document::Encoded(json) => stripped(json).encode().map(Datum::Jsonb),
+        Document::JsonText(text) => text_without_nulls(text, in_arrays).map(Datum::text),
+        Document::Encoded(json) => stripped(json, in_arrays).encode().map(Datum::Jsonb),
     }
 }
 
-fn stripped(json: Json<'_>) -> Node<'_> {
+fn stripped(json: Json<'_>, in_arrays: bool) -> Node<'_> {
     match json {
-        Json::Array(items) => Node::Array(items.iter().map(stripped).collect()),
+        Json::Array(items) => {
+            let there = items.iter().filter(|item| !(in_arrays && matches!(item, Json::Null)));
+            Node::Array(there.map(|item| stripped(item, in_arrays)).collect())
+        }
         Json::Object(members) => {
             let there = members.iter().filter(|(_, value)| !matches!(value, Json::Null));
-            Node::Object(there.map(|(key, value)| (key.into(), stripped(value))).collect())
+            Node::Object(there.map(|(key, value)| (key.into(), stripped(value, in_arrays))).collect())
         }
         scalar => scalar.into(),
     }

@@ -6,6 +6,7 @@ use smallvec::{SmallVec, smallvec};
 use super::arithmetic::Operand;
 use super::method::DateTimeItem;
 use super::{Accessor, Expr, JsonPath, Method};
+use crate::functions::DATETIME_VARIABLE;
 use crate::json::{Json, Jsonb, Node, Number};
 use crate::{FormatContext, Numeric, SqlError, SqlResult};
 
@@ -249,6 +250,22 @@ impl<'a> PathEvaluation<'a> {
                 Value::Part(Json::Number(Number::Integer(len - 1)))
             }
             Expr::Variable(name) => match self.variables {
+                Json::Object(members)
+                    if members.get(name).is_none()
+                        && let Some(passed) = members.get(&format!("{DATETIME_VARIABLE}{name}")) =>
+                {
+                    match passed {
+                        Json::String(text) => {
+                            Value::Time(Box::new(self.iso_item(text).ok_or_else(|| {
+                                SqlError::new(
+                                    "22031",
+                                    format!("datetime format is not recognized: \"{text}\""),
+                                )
+                            })?))
+                        }
+                        null => Value::Part(null),
+                    }
+                }
                 Json::Object(members) => Value::Part(members.get(name).ok_or_else(|| {
                     SqlError::new("42704", format!("could not find jsonpath variable \"{name}\""))
                 })?),
@@ -411,6 +428,9 @@ impl<'a> PathEvaluation<'a> {
             }
             (Accessor::Method(Method::KeyValue), _) => self.key_values(&value, rest, scope, out),
             (Accessor::Method(method), _) => pass(self.method(*method, &value, scope)?),
+            (Accessor::Convert(conversion, arguments), _) => {
+                pass(self.convert(*conversion, arguments, &value, scope)?)
+            }
             (Accessor::Datetime(template), _) => pass(self.datetime(template.as_deref(), &value, scope)?),
         }
     }
@@ -467,7 +487,11 @@ impl<'a> PathEvaluation<'a> {
 fn applies_to_elements(step: &Accessor) -> bool {
     match step {
         Accessor::Method(method) => !matches!(method, Method::Size | Method::Type),
-        Accessor::Key(_) | Accessor::AnyKey | Accessor::Filter(_) | Accessor::Datetime(_) => true,
+        Accessor::Key(_)
+        | Accessor::AnyKey
+        | Accessor::Filter(_)
+        | Accessor::Datetime(_)
+        | Accessor::Convert(..) => true,
         Accessor::AnyElement | Accessor::Elements(_) | Accessor::Any(..) => false,
     }
 }

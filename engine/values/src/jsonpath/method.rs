@@ -17,8 +17,8 @@ const TIMES: [u32; 2] = [1083, 1266];
 /// A datetime item, as returned by `.datetime()`.
 #[derive(Debug, Clone)]
 pub(super) struct DateTimeItem {
-    datum: Datum,
-    ty: SqlType,
+    pub(super) datum: Datum,
+    pub(super) ty: SqlType,
     /// The value in ISO 8601 format.
     pub(super) text: String,
 }
@@ -112,14 +112,39 @@ impl<'a> PathEvaluation<'a> {
                 Err(error) => Err(scope.failed(error)),
             };
         }
-        let read = iso(text).and_then(|(ty, written)| {
-            let datum = decode_text(text, ty, &self.formatting).ok()?;
-            Some(Value::Time(Box::new(DateTimeItem { datum, ty, text: written })))
-        });
-        read.ok_or_else(|| {
+        self.iso_item(text).map(|item| Value::Time(Box::new(item))).ok_or_else(|| {
             let error = SqlError::new("22031", format!("datetime format is not recognized: \"{text}\""));
             scope.failed(error.hint("Use a datetime template argument to specify the input data format."))
         })
+    }
+
+    pub(super) fn iso_item(&self, text: &str) -> Option<DateTimeItem> {
+        let local = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+        let text = match &text[local.len()..] {
+            "" => text.replace(" +", "+").replace(" -", "-"),
+            // A zone's abbreviation, such as the `Z` with which JSON often writes UTC.
+            name => {
+                let zone = crate::TimeZone::abbreviated(name)?;
+                let utc = match decode_text(local, SqlType::TIMESTAMP, &self.formatting) {
+                    Ok(Datum::Timestamp(us)) => zone.to_utc(us),
+                    _ => 0,
+                };
+                local.trim_end().to_owned() + &super::conversion::offset_text(zone.offset_at(utc))
+            }
+        };
+        let (ty, written) = iso(&text)?;
+        Some(DateTimeItem { datum: decode_text(&text, ty, &self.formatting).ok()?, ty, text: written })
+    }
+
+    /// Fails unless the function's name ends in `_tz`, which lets a conversion use the session's time zone.
+    pub(super) fn require_zone(&self, from: SqlType, to: SqlType) -> SqlResult<()> {
+        if self.zoned {
+            return Ok(());
+        }
+        let (from, to) = (from.catalog_name(), to.catalog_name());
+        let message = format!("cannot convert value from {from} to {to} without time zone usage");
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .hint("Use *_tz() function for time zone support."))
     }
 
     /// Compares two datetime items. Returns `None` if they are not comparable, such as a date and a time of day.
@@ -135,11 +160,8 @@ impl<'a> PathEvaluation<'a> {
         let order = [oids::DATE, oids::TIMESTAMP, oids::TIMESTAMPTZ, TIMES[0], TIMES[1]];
         let rank = |ty: SqlType| order.iter().position(|oid| *oid == ty.oid);
         let (to, other) = if rank(a.ty) > rank(b.ty) { (a.ty, b.ty) } else { (b.ty, a.ty) };
-        if !self.zoned && matches!(to.oid, oids::TIMESTAMPTZ | 1266) {
-            let (from, to) = (other.catalog_name(), to.catalog_name());
-            let message = format!("cannot convert value from {from} to {to} without time zone usage");
-            let error = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
-            return Err(error.hint("Use *_tz() function for time zone support."));
+        if matches!(to.oid, oids::TIMESTAMPTZ | 1266) {
+            self.require_zone(other, to)?;
         }
         let converted = |moment: &DateTimeItem| match moment.ty.oid == to.oid {
             true => Ok(moment.datum.clone()),
@@ -177,7 +199,7 @@ fn by_template(text: &str, template: &str) -> SqlResult<DateTimeItem> {
     // Double-quoted parts of the template are literal text, not fields.
     let fields: String = template.to_uppercase().split('"').step_by(2).collect();
     let has = |names: &[&str]| names.iter().any(|name| fields.contains(name));
-    let has_zone = has(&["TZ"]);
+    let has_zone = has(&["TZ", "OF"]);
     let has_time = has(&["HH", "MI", "SS", "MS", "US", "FF"]);
     let has_date = has(&["Y", "MM", "DD", "MON", "DAY", "J", "W", "Q", "CC"]);
     let plain = crate::FormatContext::default();

@@ -6,10 +6,12 @@
 //! | `write` | output in PostgreSQL's format |
 //! | `eval` | evaluation against a jsonb value |
 //! | `predicate`, `arithmetic`, `method` | predicates, arithmetic operators and item methods |
+//! | `conversion` | the methods of PostgreSQL 17 that convert an item to another type |
 //!
 //! Invariants: `parse` limits the depth of the tree, so functions may safely recurse into it.
 
 mod arithmetic;
+mod conversion;
 mod data_type;
 mod eval;
 mod lexer;
@@ -34,9 +36,12 @@ pub struct JsonPath {
 }
 
 impl JsonPath {
-    /// Whether the path calls `.datetime()`, whose results may depend on the time zone.
+    /// Whether the path calls `.datetime()` or a related method, whose results may depend on the time zone.
     pub fn uses_datetime(&self) -> bool {
-        let is_datetime = |accessor: &Accessor| matches!(accessor, Accessor::Datetime(_));
+        let is_datetime = |accessor: &Accessor| match accessor {
+            Accessor::Convert(conversion, _) => conversion.datetime_type().is_some(),
+            other => matches!(other, Accessor::Datetime(_)),
+        };
         self.any(|expr| matches!(expr, Expr::Path(_, accessors) if accessors.iter().any(is_datetime)))
     }
 
@@ -165,6 +170,8 @@ pub(crate) enum Accessor {
     Method(Method),
     /// The `.datetime("template")` method, whose template is optional.
     Datetime(Option<String>),
+    /// A conversion such as `.decimal(5, 2)`, with its arguments.
+    Convert(conversion::Conversion, Vec<i32>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

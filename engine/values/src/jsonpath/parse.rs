@@ -360,11 +360,35 @@ impl Parser<'_> {
             }
             return Ok(Some(Accessor::Datetime(template)));
         }
+        if let Some(conversion) = super::conversion::Conversion::named(&name) {
+            self.at += 1;
+            return Ok(Some(Accessor::Convert(
+                conversion,
+                self.conversion_arguments(conversion.most_arguments())?,
+            )));
+        }
         let method = Method::ALL.into_iter().find(|method| method.name().eq_ignore_ascii_case(&name));
         let method = method.ok_or_else(|| self.unexpected())?;
         self.at += 1;
         self.expect(")")?;
         Ok(Some(Accessor::Method(method)))
+    }
+
+    /// Parses up to `most` integers and the closing parenthesis.
+    fn conversion_arguments(&mut self, most: usize) -> SqlResult<Vec<i32>> {
+        let mut arguments = Vec::new();
+        while !self.symbol(")") {
+            if arguments.len() == most || !arguments.is_empty() && !self.symbol(",") {
+                return Err(self.unexpected());
+            }
+            // Only a scale can be negative.
+            let is_negative = most > 1 && !self.symbol("+") && self.symbol("-");
+            let Kind::Number(digits) = &self.peek().kind else { return Err(self.unexpected()) };
+            let number: i32 = digits.parse().map_err(|_| self.unexpected())?;
+            arguments.push(if is_negative { -number } else { number });
+            self.at += 1;
+        }
+        Ok(arguments)
     }
 
     fn subscripts(&mut self) -> SqlResult<Accessor> {

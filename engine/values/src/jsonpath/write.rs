@@ -156,6 +156,10 @@ fn put_step(step: &Accessor, out: &mut String) {
             out.push(')');
         }
         Accessor::Method(method) => out.push_str(&format!(".{}()", method.name())),
+        Accessor::Convert(conversion, arguments) => {
+            let arguments: Vec<String> = arguments.iter().map(i32::to_string).collect();
+            out.push_str(&format!(".{}({})", conversion.name(), arguments.join(",")));
+        }
         Accessor::Datetime(template) => {
             out.push_str(".datetime(");
             template.iter().for_each(|template| put_string(template, out));

@@ -58,7 +58,7 @@ impl Numeric {
             return self.div(other);
         }
         other.refuse_zero()?;
-        Ok(self.quotient(other, 0, Rounding::TowardZero))
+        self.quotient(other, 0, Rounding::TowardZero).checked()
     }
 
     pub fn sqrt(&self) -> SqlResult<Numeric> {

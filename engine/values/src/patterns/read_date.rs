@@ -4,8 +4,8 @@ use super::Node;
 use super::fields::{DateTimeField, Field, read};
 use super::write_date::ROMAN_MONTHS;
 use crate::datetime::output::{DAYS, MONTHS};
-use crate::datetime::round_to_precision;
-use crate::{SqlError, SqlResult, USECS_PER_DAY, make_date, sqlstate};
+use crate::datetime::{date_plus_time, round_to_precision};
+use crate::{SqlError, SqlResult, TimeZone, USECS_PER_DAY, make_date, sqlstate};
 
 /// The date, time and zone offset parsed from the input.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -51,6 +51,8 @@ struct Values {
     zone_sign: i64,
     zone_hour: i64,
     zone_minute: i64,
+    /// The zone that the input names by an abbreviation.
+    zone: Option<TimeZone>,
     /// Whether the template uses ISO 8601 week fields rather than Gregorian ones. `None` until a field decides.
     iso: Option<bool>,
 }
@@ -146,6 +148,20 @@ impl Reader<'_> {
         Ok((value.into(), start.len() - self.rest.len()))
     }
 
+    /// Consumes the longest time zone abbreviation that comes next.
+    fn zone_abbreviation(&mut self, field: &Field) -> SqlResult<TimeZone> {
+        const LETTERS_MAX: usize = 10;
+        let letters = self.rest.bytes().take(LETTERS_MAX).take_while(u8::is_ascii_alphabetic).count();
+        let found =
+            (1..=letters).rev().find_map(|len| Some((TimeZone::abbreviated(&self.rest[..len])?, len)));
+        let (zone, len) = found.ok_or_else(|| {
+            invalid(format!("invalid value \"{}\" for \"{}\"", self.rest, field.name))
+                .detail("Time zone abbreviation is not recognized.")
+        })?;
+        self.rest = &self.rest[len..];
+        Ok(zone)
+    }
+
     /// Consumes one of `words`, ignoring case, and returns its index.
     fn word(&mut self, field: &Field, words: &[&str]) -> SqlResult<i64> {
         let is_next =
@@ -224,7 +240,10 @@ pub(crate) fn parse_date_with_template(text: &str, pattern: &str) -> SqlResult<P
         SqlError::new(sqlstate::DATETIME_OVERFLOW, message)
     };
     let (date, time) = (values.date()?.ok_or_else(out_of_range)?, values.time()?.ok_or_else(out_of_range)?);
-    let offset = values.offset().ok_or_else(out_of_range)?;
+    let offset = match &values.zone {
+        Some(zone) => Some(zone.offset_at(zone.to_utc(date_plus_time(date, time)?))),
+        None => values.offset().ok_or_else(out_of_range)?,
+    };
     Ok(Parsed { date, time, offset })
 }
 
@@ -238,6 +257,7 @@ impl Values {
             }
             self.iso = Some(part.is_iso());
         }
+        let is_at_letter = from.rest.starts_with(|c: char| c.is_ascii_alphabetic());
         let mut number = |len: usize| from.number(field, len, open_end);
         match part {
             DateTimeField::Fixed => from.fixed = true,
@@ -272,11 +292,8 @@ impl Values {
                 let before = from.word(field, &words)?;
                 set(&mut self.before_christ, before, field)?;
             }
-            DateTimeField::Zone | DateTimeField::Offset => {
-                let message = format!("formatting field \"{}\" is only supported in to_char", field.name);
-                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-            }
-            DateTimeField::ZoneHour => {
+            DateTimeField::Zone if is_at_letter => self.zone = Some(from.zone_abbreviation(field)?),
+            DateTimeField::Zone | DateTimeField::Offset | DateTimeField::ZoneHour => {
                 // The minus sign may already have been consumed as a separator.
                 let read = &from.text[..from.text.len() - from.rest.len()];
                 self.zone_sign = if from.rest.starts_with('-') || (from.skipped > 0 && read.ends_with('-')) {
@@ -289,6 +306,10 @@ impl Values {
                 }
                 let hours = from.number(field, 2, open_end)?.0;
                 set(&mut self.zone_hour, hours, field)?;
+                if part != DateTimeField::ZoneHour && from.rest.starts_with(':') {
+                    from.skip_one();
+                    set(&mut self.zone_minute, from.number(field, 2, open_end)?.0, field)?;
+                }
             }
             DateTimeField::ZoneMinute => {
                 self.zone_sign = if self.zone_sign == 0 { 1 } else { self.zone_sign };

@@ -18,14 +18,35 @@ struct Reader<'t> {
     has_point: bool,
 }
 
+/// Parses the Roman numeral with which a text begins. It must have the standard form.
+fn read_roman(text: &str) -> Option<i64> {
+    const DIGITS: [&str; 4] = [
+        "M MM MMM",
+        "C CC CCC CD D DC DCC DCCC CM",
+        "X XX XXX XL L LX LXX LXXX XC",
+        "I II III IV V VI VII VIII IX",
+    ];
+    let letters = text.trim_start().chars().map(|c| c.to_ascii_uppercase());
+    let numeral: String = letters.take_while(|c| "IVXLCDM".contains(*c)).collect();
+    let (mut rest, mut value) = (numeral.as_str(), 0);
+    for digits in DIGITS {
+        let fitting = digits.split(' ').zip(1..).filter(|(digit, _)| rest.starts_with(digit));
+        let (digit, n) = fitting.max_by_key(|(digit, _)| digit.len()).unwrap_or(("", 0));
+        (rest, value) = (&rest[digit.len()..], value * 10 + n);
+    }
+    (rest.is_empty() && value > 0).then_some(value)
+}
+
 /// Parses a number with a format template.
 pub(crate) fn read_number(text: &str, pattern: &str) -> SqlResult<Numeric> {
     let picture = NumberTemplate::read(pattern)?;
-    for (there, name) in [(picture.exponent, "EEEE"), (picture.roman, "RN")] {
-        if there {
-            let message = format!("\"{name}\" not supported for input");
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
-        }
+    if picture.exponent {
+        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "\"EEEE\" not supported for input"));
+    }
+    if picture.roman {
+        return read_roman(text)
+            .map(Numeric::from)
+            .ok_or_else(|| SqlError::new("22P02", "invalid Roman numeral"));
     }
     let mut reader = Reader {
         picture: &picture,

@@ -80,12 +80,17 @@ fn scientific_numeric(n: &Numeric, decimals: usize) -> SqlResult<(String, i32)> 
     let point = digits.find('.').unwrap_or(digits.len()) as i32;
     let first = digits.find(|c: char| matches!(c, '1'..='9')).unwrap_or(0) as i32;
     let exponent = if first < point { point - first - 1 } else { point - first };
-    let power = Numeric::from(10i64).power(&Numeric::from(i64::from(exponent.abs())))?;
-    // Scaling by a power of ten is exact, so the value is rounded only once.
     let mantissa = match exponent {
         0 => n.clone(),
-        below if below < 0 => n.mul(&power)?,
-        _ => Numeric::parse(&format!("{n}e-{exponent}"))?,
+        _ => {
+            // No more digits than these can change the rounding.
+            let significant =
+                digits[first as usize..].chars().filter(char::is_ascii_digit).take(decimals + 2);
+            let mut text: String = significant.collect();
+            text.insert(1, '.');
+            let magnitude = Numeric::parse(&text)?;
+            if n.is_negative() { magnitude.neg() } else { magnitude }
+        }
     };
     Ok((mantissa.round(decimals as i32).to_string(), exponent))
 }

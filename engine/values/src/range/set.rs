@@ -165,6 +165,32 @@ pub(crate) fn difference(a: &[Range], b: &[Range]) -> Vec<Range> {
     left
 }
 
+impl crate::Datum {
+    /// Returns the non-empty ranges of a range or multirange, and none for any other value.
+    #[must_use]
+    pub fn range_parts(&self) -> &[Range] {
+        match self {
+            crate::Datum::Range(range) => range.parts(),
+            crate::Datum::Multirange(all) => all.ranges(),
+            _ => &[],
+        }
+    }
+
+    /// Whether a range or multirange is not empty, and lies within the union of `periods`.
+    #[must_use]
+    pub fn is_covered_by(&self, periods: &[crate::Datum]) -> bool {
+        let union = || periods.iter().flat_map(Self::range_parts).cloned().collect();
+        let own = self.range_parts();
+        own.first().is_some_and(|first| contains(Multirange::new(first.element, union()).ranges(), own))
+    }
+
+    /// Whether two ranges or multiranges have a value in common.
+    #[must_use]
+    pub fn overlaps_period(&self, other: &crate::Datum) -> bool {
+        overlaps(self.range_parts(), other.range_parts())
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

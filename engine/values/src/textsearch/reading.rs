@@ -47,7 +47,7 @@ impl Subquery {
 
     /// Joins two subqueries. A stop word removed from a phrase increases the distance between its neighbors.
     fn joined(self, between: JoinOperator, right: Subquery) -> Subquery {
-        let sum = |a: u16, b: u16| a.saturating_add(b).min(POSITION_MAX);
+        let sum = |a: u16, b: u16| a.saturating_add(b).min(POSITION_MAX + 1);
         let ((start, left, before), (behind, right, end)) = (self.open(), right.open());
         let distance = match between {
             JoinOperator::Phrase(distance) => distance,

@@ -13,8 +13,12 @@ use super::{Language, Parameter, ParameterMode, RoutineBody, RoutineInfo, declar
 
 pub(super) const OIDS: Range<u32> = 7000..8000;
 
-const SCRIPTS: [&str; 3] =
-    [include_str!("object_addresses.sql"), include_str!("statistics.sql"), include_str!("various.sql")];
+const SCRIPTS: [&str; 4] = [
+    include_str!("object_addresses.sql"),
+    include_str!("statistics.sql"),
+    include_str!("various.sql"),
+    include_str!("later_versions.sql"),
+];
 
 pub(super) fn all() -> impl Iterator<Item = RoutineInfo> {
     let statements =

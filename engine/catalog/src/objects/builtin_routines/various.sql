@@ -70,10 +70,11 @@ AS $$ BEGIN
     END IF;
 END $$;
 
--- An engine keeps no WAL files, so their list is empty.
+-- An engine keeps no WAL files. Monitors take the sum of the sizes, so the current segment is listed as an empty file.
 CREATE FUNCTION pg_ls_waldir(OUT name text, OUT size bigint, OUT modification timestamptz)
     RETURNS SETOF record VOLATILE
-AS $$ SELECT NULL::text, NULL::bigint, NULL::timestamptz WHERE false $$;
+AS $$ SELECT pg_catalog.pg_walfile_name(coalesce(pg_catalog.pg_last_wal_replay_lsn(), pg_catalog.pg_current_wal_lsn())), 0::bigint,
+    pg_catalog.now() $$;
 
 -- As in PostgreSQL, the name is computed, and the file need not exist. It stands for the segment that has the byte
 -- before the position. The timeline is 1, as IDENTIFY_SYSTEM says, and wal_segment_size is 16 MB.

@@ -29,6 +29,38 @@ pub struct Exclusion {
     pub written: Vec<usize>,
     /// The bound operators. Each compares a value with the corresponding value of another row.
     tests: Vec<Box<dyn RowExpr>>,
+    temporal_key: Option<TemporalKey>,
+}
+
+/// A key WITHOUT OVERLAPS. It is stored as an exclusion constraint that compares its last column with `&&`, and the others with `=`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum TemporalKey {
+    Primary,
+    Unique,
+}
+
+impl IndexInfo {
+    /// Returns the kind of key, if the index is that of a key WITHOUT OVERLAPS.
+    #[must_use]
+    pub fn temporal_key(&self) -> Option<TemporalKey> {
+        self.exclusion.as_ref()?.temporal_key
+    }
+
+    /// Returns the table's columns in a key WITHOUT OVERLAPS, of which the last is the period.
+    #[must_use]
+    pub fn temporal_key_columns(&self) -> Option<Vec<usize>> {
+        self.temporal_key()?;
+        self.declared_column_order().into_iter().map(|n| self.columns[n].column()).collect()
+    }
+}
+
+impl crate::TableInfo {
+    /// Returns the index of the PRIMARY KEY constraint. Unlike [`Self::primary_key`], it may be one WITHOUT OVERLAPS.
+    #[must_use]
+    pub fn primary_constraint(&self) -> Option<&Arc<IndexInfo>> {
+        self.indexes.iter().find(|index| index.primary || index.temporal_key() == Some(TemporalKey::Primary))
+    }
 }
 
 impl Exclusion {
@@ -44,12 +76,22 @@ impl Exclusion {
         let tests = tests
             .map(|(symbol, part)| view.query_layer()?.bind_operator(symbol, part.ty, view))
             .collect::<SqlResult<_>>()?;
-        Ok(Exclusion { method, operators, written, tests })
+        Ok(Exclusion { method, operators, written, tests, temporal_key: None })
+    }
+
+    /// Makes the constraint a key WITHOUT OVERLAPS, or an ordinary one.
+    #[must_use]
+    pub fn with_temporal_key(self, temporal_key: Option<TemporalKey>) -> Exclusion {
+        Exclusion { temporal_key, ..self }
     }
 
     /// Serializes the definition as JSON for pg_constraint.
     pub fn to_json(&self) -> String {
-        json!([self.method.name(), self.operators, self.written]).to_string()
+        let (method, operators, written) = (self.method.name(), &self.operators, &self.written);
+        match self.temporal_key {
+            None => json!([method, operators, written]).to_string(),
+            Some(key) => json!([method, operators, written, key == TemporalKey::Primary]).to_string(),
+        }
     }
 
     pub fn from_json(
@@ -58,12 +100,18 @@ impl Exclusion {
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Exclusion> {
         let damaged = || SqlError::corrupt(format!("the exclusion constraint {text} cannot be read"));
-        let (method, operators, written): (String, Vec<String>, Vec<usize>) =
-            serde_json::from_str(text).map_err(|_| damaged())?;
+        let ordinary = || {
+            serde_json::from_str(text).map(|(method, operators, written)| (method, operators, written, None))
+        };
+        let (method, operators, written, is_primary): (String, Vec<String>, Vec<usize>, Option<bool>) =
+            serde_json::from_str(text).or_else(|_| ordinary()).map_err(|_| damaged())?;
         if operators.len() != columns.len() || written.iter().any(|n| *n >= columns.len()) {
             return Err(damaged());
         }
-        Exclusion::new(AccessMethod::from_name(&method)?, operators, written, columns, view)
+        let key =
+            is_primary.map(|is_primary| if is_primary { TemporalKey::Primary } else { TemporalKey::Unique });
+        Ok(Exclusion::new(AccessMethod::from_name(&method)?, operators, written, columns, view)?
+            .with_temporal_key(key))
     }
 
     /// Returns the number of leading columns that are compared with `=`.
@@ -88,6 +136,19 @@ impl Exclusion {
             }
         }
         Ok(true)
+    }
+}
+
+/// Fails with 23514 if a row has an empty period in a key WITHOUT OVERLAPS, because that would overlap nothing.
+fn refuse_empty_period(table: &crate::TableInfo, index: &IndexInfo, row: &[Datum]) -> SqlResult<()> {
+    match index.temporal_key_columns().and_then(|mut columns| columns.pop()) {
+        Some(n) if !row[n].is_null() && row[n].range_parts().is_empty() => {
+            let (column, name) = (&table.columns[n].name, &table.name);
+            let message =
+                format!("empty WITHOUT OVERLAPS value found in column \"{column}\" in relation \"{name}\"");
+            Err(SqlError::new(sextant_values::sqlstate::CHECK_VIOLATION, message))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -63,6 +63,7 @@ impl<'a> CheckedRow<'a> {
         index: &'a IndexInfo,
         row: &'a [Datum],
     ) -> SqlResult<Option<CheckedRow<'a>>> {
+        super::refuse_empty_period(table, index, row)?;
         let Some(of) = index.exclusion.as_deref() else { return Ok(None) };
         let Some(values) = values_of(index, row)? else { return Ok(None) };
         let is_of_ranges = match (&of.operators[of.equal()..], index.columns.last()) {

@@ -11,6 +11,7 @@ use sextant_tables::txn::{Isolation, LockWait, RowLock, Snapshot, TableLock, Txn
 use sextant_values::{Datum, SqlResult, sqlstate};
 
 use super::errors::{not_there, refers_to_nothing, still_needed};
+use super::periods;
 use super::rows::{first_referencing_row, indexed_parent_rows, parent_rows, same_key};
 use super::tables::{bind_link, lock_link, referenced_leaves, referencing_leaves};
 use crate::ExecCx;
@@ -44,7 +45,13 @@ fn reject_partly_null(link: &ForeignKeyLink, key: &[Datum]) -> SqlResult<()> {
 /// Fails with `23503` if the snapshot sees no referenced row with this key. Takes no locks.
 pub async fn check_key_visible(link: &ForeignKeyLink, key: &[Datum], snapshot: &Snapshot) -> SqlResult<()> {
     for holder in link.link_for_key(key).into_iter().chain(link.partition_links()) {
-        if !parent_rows(holder, key, snapshot).await?.is_empty() {
+        let rows = parent_rows(holder, key, snapshot).await?;
+        let periods = || {
+            rows.iter().filter_map(|(_, row)| holder.key_from_referenced_row(row).pop()).collect::<Vec<_>>()
+        };
+        if !rows.is_empty()
+            && (!link.has_period() || key.last().is_some_and(|own| own.is_covered_by(&periods())))
+        {
             return Ok(());
         }
     }
@@ -79,7 +86,7 @@ async fn lock_key_in_partitions(
         if lock_key(&leaf, key, cx).await? {
             return Ok(true);
         }
-        if cx.txn.isolation() != Isolation::RepeatableRead {
+        if cx.txn.isolation() != Isolation::RepeatableRead || leaf.has_period() {
             continue;
         }
         // In a partitioned table, PostgreSQL 15 also accepts a row that is newer than the transaction's snapshot.
@@ -102,6 +109,9 @@ async fn lock_key(link: &ForeignKeyLink, key: &[Datum], cx: &mut ExecCx<'_>) -> 
     } else {
         cx.txn.unbounded_snapshot()
     };
+    if link.has_period() {
+        return Box::pin(periods::lock_covering_rows(link, key, &snapshot, cx)).await;
+    }
     let found = parent_rows(link, key, &snapshot).await?;
     let parent = &link.referenced_table;
     let locking = RowLocking {
@@ -125,7 +135,7 @@ async fn lock_key(link: &ForeignKeyLink, key: &[Datum], cx: &mut ExecCx<'_>) -> 
 }
 
 /// Locks a row FOR KEY SHARE and returns its newest version, whatever the isolation level, or `None` if it was deleted.
-async fn lock_newest(
+pub(super) async fn lock_newest(
     table: &TableInfo,
     id: RowId,
     columns: &[usize],
@@ -209,13 +219,20 @@ pub(crate) async fn check_removed_key(
         false => Vec::new(),
     };
     for link in current.into_iter().chain(detached) {
-        if action == ForeignAction::NoAction && exists_again(cache, &link, key, cx).await? {
+        if action == ForeignAction::NoAction
+            && !link.has_period()
+            && exists_again(cache, &link, key, cx).await?
+        {
             return Ok(());
         }
         let mut leaves =
             VecDeque::from(referencing_leaves(cache, &link, key, TableLock::RowShare, cx).await?);
         while let Some(leaf) = leaves.pop_front() {
-            if lock_referencing_row(&leaf, key, cx).await? {
+            let is_needed = match leaf.has_period() {
+                true => Box::pin(periods::has_uncovered_row(cache, &leaf, key, cx)).await?,
+                false => lock_referencing_row(&leaf, key, cx).await?,
+            };
+            if is_needed {
                 return Err(still_needed(&link, key, &cx.db.catalog.view(Some(cx.txn))));
             }
             // A replaced tree lacks the rows that have been updated since.

@@ -218,6 +218,6 @@ impl AfterRowEvent {
         let row_id = id.as_i64().map(|id| RowId(id.cast_unsigned()));
         let old_row = (event != TriggerEventSet::INSERT).then(|| values.drain(..old).collect());
         let new_row = (event != TriggerEventSet::DELETE).then(|| values.drain(..new).collect());
-        Ok(AfterRowEvent { triggers, event, old_row, new_row, places, row_id })
+        Ok(AfterRowEvent { triggers, event, old_row, new_row, places, row_id, role: None })
     }
 }

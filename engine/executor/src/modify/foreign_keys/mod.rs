@@ -24,6 +24,7 @@ mod actions;
 mod check;
 mod errors;
 mod event_list;
+mod periods;
 mod prefetch;
 mod rows;
 mod run;

@@ -34,7 +34,9 @@ pub(crate) async fn prefetch_lookups(
             UpcomingLookup::Referencing(link, key) => (link, key, link.referencing_table.oid, false),
         };
         let link = lock_link(cache, queued, (table, mode), cx).await?;
-        let Some(link) = link.filter(|link| link.has_same_key_types(queued)) else { continue };
+        let Some(link) = link.filter(|link| link.has_same_key_types(queued) && !link.has_period()) else {
+            continue;
+        };
         let leaves = match is_referenced {
             true => referenced_leaves(cache, &link, key, cx).await?,
             false => referencing_leaves(cache, &link, key, mode, cx).await?,

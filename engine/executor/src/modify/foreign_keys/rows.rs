@@ -34,7 +34,7 @@ pub(super) async fn indexed_parent_rows(
             link.referenced_table.columns[n].ty.text_order().has_same_equality(part.ty.text_order())
         })
     };
-    if !link.referenced_index.columns.iter().all(has_columns_equality) {
+    if link.has_period() || !link.referenced_index.columns.iter().all(has_columns_equality) {
         return Box::pin(scan_for_parent_rows(link, key, snapshot)).await;
     }
     let Some(values) = in_order(&link.referenced_index, &link.foreign_key.parent_columns, key) else {
@@ -61,7 +61,8 @@ async fn scan_for_parent_rows(
         for (id, bytes) in batch.iter() {
             let row =
                 stored::decode(table, id, bytes, |n| link.foreign_key.parent_columns.contains(&n)).await?;
-            if same_key(link, &link.key_from_referenced_row(&row), key) {
+            let is_match = if link.has_period() { super::periods::overlaps } else { same_key };
+            if is_match(link, &link.key_from_referenced_row(&row), key) {
                 found.push((id, row));
             }
         }

@@ -12,7 +12,10 @@ use crate::{ExecCx, Node, SubplanCache};
 
 /// Fails with `23503` if a row violates a foreign key. `links` has the key's link for each table or partition to validate.
 pub async fn validate_referencing_rows(links: &[Arc<ForeignKeyLink>], cx: &mut ExecCx<'_>) -> SqlResult<()> {
-    if links.is_empty() {
+    if links.iter().all(|link| link.has_period()) {
+        for link in links {
+            Box::pin(super::periods::validate(link, cx)).await?;
+        }
         return Ok(());
     }
     let query = Binder::new(cx.db, cx.ctx, cx.db.catalog.view(Some(cx.txn)), &[])?.violating_rows(links);

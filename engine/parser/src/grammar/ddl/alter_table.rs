@@ -1,7 +1,6 @@
 //! Parses the subcommands of ALTER TABLE, which other relation kinds share.
 
-use super::constraint::AllowedAttributes;
-use crate::ast::{AlterTableAction as Action, FiringState, ReplicaIdentity, TriggerSelection};
+use crate::ast::{AlterTableAction as Action, FiringState, NotNull, ReplicaIdentity, TriggerSelection};
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 
@@ -74,11 +73,14 @@ impl Parser<'_> {
     fn add_action(&mut self) -> Parse<Action> {
         self.expect(K::Add)?;
         let column = self.eat(K::Column);
-        if !column && let Some(column) = self.not_null_constraint()? {
-            return Ok(Action::SetNotNull { column });
-        }
         if !column && self.is_table_constraint() {
-            return Ok(Action::AddConstraint(self.table_constraint()?));
+            let constraint = self.table_constraint()?;
+            return Ok(match constraint.as_not_null() {
+                Some(own) if own == NotNull::on(own.column) => {
+                    Action::SetNotNull { column: own.column.to_owned() }
+                }
+                _ => Action::AddConstraint(constraint),
+            });
         }
         let if_not_exists = self.if_not_exists()?;
         Ok(Action::AddColumn { if_not_exists, column: self.column_definition()? })
@@ -122,7 +124,11 @@ impl Parser<'_> {
         }
         if self.eat(K::Access) {
             self.expect(K::Method)?;
-            return Ok(Action::SetAccessMethod(self.identifier()?));
+            return Ok(Action::SetAccessMethod(if self.eat(K::Default) {
+                "heap".to_owned()
+            } else {
+                self.identifier()?
+            }));
         }
         self.expect(K::Tablespace)?;
         Ok(Action::SetTablespace(self.identifier()?))
@@ -132,9 +138,7 @@ impl Parser<'_> {
     fn alter_action(&mut self) -> Parse<Action> {
         self.expect(K::Alter)?;
         if self.eat(K::Constraint) {
-            let name = self.identifier()?;
-            let timing = self.constraint_timing("FOREIGN KEY", AllowedAttributes::Deferrable)?.0;
-            return Ok(Action::AlterConstraint { name, timing });
+            return self.constraint_change();
         }
         self.eat(K::Column);
         if self.kind() == TokenKind::Integer {
@@ -175,7 +179,7 @@ impl Parser<'_> {
         let at = self.next_token_position();
         let number = self.integer()?;
         self.expect_all(&[K::Set, K::Statistics])?;
-        let target = self.small_integer()?;
+        let target = self.statistics_target()?;
         match i16::try_from(number) {
             Ok(number) if number > 0 => Ok(Action::SetStatisticsByNumber { number, target }),
             _ => {
@@ -197,17 +201,21 @@ impl Parser<'_> {
                 self.expect_not_null()?;
                 Ok(Action::SetNotNull { column })
             }
+            Some(K::Expression) => {
+                self.expect_all(&[K::Expression, K::As])?;
+                Ok(Action::set_expression(column, self.parenthesised(Self::expression)?))
+            }
             Some(K::Data) => {
                 self.advance();
                 self.set_column_type(column)
             }
             Some(K::Statistics) => {
                 self.advance();
-                Ok(Action::SetStatistics { column, target: self.small_integer()? })
+                Ok(Action::SetStatistics { column, target: self.statistics_target()? })
             }
             Some(K::Storage) => {
                 self.advance();
-                Ok(Action::SetStorage { column, storage: self.identifier()? })
+                Ok(Action::SetStorage { column, storage: self.identifier_or_default()? })
             }
             Some(K::Compression) => {
                 self.advance();
@@ -216,6 +224,11 @@ impl Parser<'_> {
             Some(_) => self.set_identity(column, true),
             None => Ok(Action::SetColumnOptions { column, options: self.relation_options()? }),
         }
+    }
+
+    /// Parses the number after SET STATISTICS. DEFAULT gives -1.
+    pub(crate) fn statistics_target(&mut self) -> Parse<i32> {
+        if self.eat(K::Default) { Ok(-1) } else { self.small_integer() }
     }
 
     /// Parses TYPE type [COLLATE] [USING].

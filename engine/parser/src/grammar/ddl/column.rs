@@ -23,11 +23,12 @@ enum Timing {
     InitiallyImmediate,
 }
 
-/// The deferrability attributes already seen for the current constraint.
+/// The attributes already seen for the current constraint.
 #[derive(Clone, Copy, Default)]
 struct Seen {
     deferrable: bool,
     initially: bool,
+    enforcement: bool,
 }
 
 impl Parser<'_> {
@@ -36,10 +37,12 @@ impl Parser<'_> {
         let at = self.next_token_position();
         let name = self.identifier()?;
         let ty = Some(self.type_name()?);
+        let storage = if self.eat(K::Storage) { Some(self.identifier_or_default()?) } else { None };
         let compression = if self.eat(K::Compression) { Some(self.identifier_or_default()?) } else { None };
         let foreign_options = self.foreign_options()?;
         let (constraints, collation) = self.column_constraints(ConstraintOwner::Column)?;
-        Ok(ColumnDefinition { name, ty, compression, foreign_options, collation, constraints, at })
+        Ok(ColumnDefinition { name, ty, compression, foreign_options, collation, constraints, at }
+            .with_storage(storage))
     }
 
     /// Parses `name [WITH OPTIONS] constraints` for a column whose type is already known (columnOptions).
@@ -88,7 +91,15 @@ impl Parser<'_> {
                 if let Err(refusal) = self.set_timing(of, constraints.last_mut(), &mut seen, timing, at) {
                     self.defer_error(refusal);
                 }
-            } else if let Some(constraint) = self.column_constraint()? {
+            } else if let Some(is_enforced) = self.enforcement() {
+                let last = constraints.last_mut().filter(|_| of == ConstraintOwner::Column);
+                if let Err(refusal) = self.set_enforcement(last, &mut seen, is_enforced, at) {
+                    self.defer_error(refusal);
+                }
+            } else if let Some(mut constraint) = self.column_constraint()? {
+                if constraint.kind == ColumnConstraintKind::NotNull && self.eat_all(&[K::No, K::Inherit]) {
+                    constraint.set_not_null_no_inherit();
+                }
                 constraints.push(constraint);
                 seen = Seen::default();
             } else {
@@ -158,6 +169,30 @@ impl Parser<'_> {
         }
         if result.initially_deferred && !result.deferrable {
             return Err(self.error_at("constraint declared INITIALLY DEFERRED must be DEFERRABLE", at));
+        }
+        Ok(())
+    }
+
+    /// Applies ENFORCED or NOT ENFORCED to the preceding constraint.
+    fn set_enforcement(
+        &self,
+        constraint: Option<&mut ColumnConstraint>,
+        seen: &mut Seen,
+        is_enforced: bool,
+        at: SourcePosition,
+    ) -> Parse<()> {
+        match constraint.map(|constraint| &mut constraint.kind) {
+            _ if std::mem::replace(&mut seen.enforcement, true) => {
+                return Err(self.error_at("multiple ENFORCED/NOT ENFORCED clauses not allowed", at));
+            }
+            Some(ColumnConstraintKind::Check { condition, .. }) => {
+                *condition = condition.clone().with_enforcement(is_enforced);
+            }
+            Some(ColumnConstraintKind::References(references)) => references.set_enforced(is_enforced),
+            _ => {
+                let words = if is_enforced { "ENFORCED" } else { "NOT ENFORCED" };
+                return Err(self.error_at(format!("misplaced {words} clause"), at));
+            }
         }
         Ok(())
     }

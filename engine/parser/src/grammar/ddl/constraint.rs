@@ -1,8 +1,8 @@
 //! Parses table constraints and the clauses that they share with column constraints.
 
 use crate::ast::{
-    ConstraintTiming, ForeignKeyAction, ForeignKeyMatch, IndexParameters, References, TableConstraint,
-    TableConstraintKind,
+    AlterTableAction, ConstraintChange, ConstraintTiming, ForeignKeyAction, ForeignKeyMatch, IndexParameters,
+    NotNull, References, TableConstraint, TableConstraintKind,
 };
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
@@ -17,17 +17,19 @@ pub(crate) struct Attributes {
     initially_deferred: bool,
     not_valid: bool,
     no_inherit: bool,
+    is_enforced: Option<bool>,
 }
 
 /// The set of attributes that a kind of constraint accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AllowedAttributes {
-    None,
+    /// NOT VALID and NO INHERIT.
+    NotNull,
     /// Only DEFERRABLE.
     Deferrable,
-    /// NOT VALID and DEFERRABLE.
+    /// NOT VALID, DEFERRABLE and ENFORCED.
     ForeignKey,
-    /// NOT VALID and NO INHERIT, but not DEFERRABLE.
+    /// NOT VALID, NO INHERIT and ENFORCED.
     Check,
 }
 
@@ -35,16 +37,15 @@ impl Attributes {
     /// Validates the attributes for a constraint of kind `of`. Returns its timing and whether NO INHERIT was specified.
     pub(crate) fn timing(self, of: &str, allowed: AllowedAttributes) -> Parse<(ConstraintTiming, bool)> {
         let deferrable = self.deferrable || self.initially_deferred;
+        let is_of_one_row = matches!(allowed, AllowedAttributes::Check | AllowedAttributes::NotNull);
+        let is_always_enforced =
+            matches!(allowed, AllowedAttributes::Deferrable | AllowedAttributes::NotNull);
         for (refused, words) in [
-            (
-                deferrable && matches!(allowed, AllowedAttributes::Check | AllowedAttributes::None),
-                "DEFERRABLE",
-            ),
-            (
-                self.not_valid && matches!(allowed, AllowedAttributes::Deferrable | AllowedAttributes::None),
-                "NOT VALID",
-            ),
-            (self.no_inherit && allowed != AllowedAttributes::Check, "NO INHERIT"),
+            (deferrable && is_of_one_row, "DEFERRABLE"),
+            (self.not_valid && allowed == AllowedAttributes::Deferrable, "NOT VALID"),
+            (self.no_inherit && !is_of_one_row, "NO INHERIT"),
+            (self.is_enforced == Some(false) && is_always_enforced, "NOT ENFORCED"),
+            (self.is_enforced == Some(true) && is_always_enforced, "ENFORCED"),
         ] {
             if refused {
                 let message = format!("{of} constraints cannot be marked {words}");
@@ -64,27 +65,11 @@ impl Parser<'_> {
     /// Whether a table constraint follows, rather than a column definition.
     pub(crate) fn is_table_constraint(&self) -> bool {
         match self.keyword() {
-            Some(K::Constraint | K::Check | K::Unique | K::Primary | K::Foreign) => true,
+            Some(K::Constraint | K::Check | K::Unique | K::Primary | K::Foreign | K::Not) => true,
             // `exclude` can also be a column name, so the token after it decides.
             Some(K::Exclude) => self.is_at(1, K::Using) || self.is_sign_at(1, Sign::LeftParen),
             _ => false,
         }
-    }
-
-    /// Parses `[CONSTRAINT name] NOT NULL column` if it follows, and returns the column.
-    pub(crate) fn not_null_constraint(&mut self) -> Parse<Option<String>> {
-        let is_named = self.is(K::Constraint);
-        if !self.is_at(if is_named { 2 } else { 0 }, K::Not) {
-            return Ok(None);
-        }
-        if is_named {
-            self.advance();
-            self.identifier()?;
-        }
-        self.expect_not_null()?;
-        let column = self.identifier()?;
-        self.constraint_timing("NOT NULL", AllowedAttributes::None)?;
-        Ok(Some(column))
     }
 
     /// Parses a table constraint with its optional name (TableConstraint).
@@ -92,27 +77,84 @@ impl Parser<'_> {
         let at = self.next_token_position();
         let name = if self.eat(K::Constraint) { Some(self.identifier()?) } else { None };
         let (kind, timing) = match self.keyword() {
+            Some(K::Not) => {
+                self.expect_not_null()?;
+                let column = &self.identifier()?;
+                let (timing, no_inherit) = self.constraint_timing("NOT NULL", AllowedAttributes::NotNull)?;
+                let own = NotNull { name: name.as_deref(), column, no_inherit, not_valid: timing.not_valid };
+                return Ok(own.to_constraint(at));
+            }
             Some(K::Check) => self.check()?,
             Some(K::Unique | K::Primary) => self.key()?,
             Some(K::Exclude) => self.exclude()?,
-            Some(K::Foreign) => {
-                self.expect_all(&[K::Foreign, K::Key])?;
-                let columns = self.column_names()?;
-                self.expect(K::References)?;
-                let references = self.references()?;
-                let timing = self.constraint_timing("FOREIGN KEY", AllowedAttributes::ForeignKey)?.0;
-                (TableConstraintKind::ForeignKey { columns, references }, timing)
-            }
+            Some(K::Foreign) => self.foreign_key()?,
             _ => return Err(self.unexpected()),
         };
         Ok(TableConstraint { name, kind, timing, at })
+    }
+
+    fn foreign_key(&mut self) -> Parse<(TableConstraintKind, ConstraintTiming)> {
+        self.expect_all(&[K::Foreign, K::Key])?;
+        let (columns, has_period) = self.columns_and_period()?;
+        self.expect(K::References)?;
+        let mut references = self.references()?;
+        references.set_periods((has_period, false));
+        let attributes = self.constraint_attributes()?;
+        references.set_enforced(attributes.is_enforced != Some(false));
+        let timing = attributes.timing("FOREIGN KEY", AllowedAttributes::ForeignKey)?.0;
+        Ok((TableConstraintKind::ForeignKey { columns, references }, timing))
+    }
+
+    /// Parses `(a, b [, PERIOD c])`. Returns the columns, and whether the last is a period.
+    fn columns_and_period(&mut self) -> Parse<(Vec<String>, bool)> {
+        self.parenthesised(|p| {
+            let mut columns = vec![p.identifier()?];
+            while p.eat_sign(Sign::Comma) {
+                // A column may be called `period`.
+                let is_last_word = p.is_sign_at(1, Sign::Comma) || p.is_sign_at(1, Sign::RightParen);
+                let is_period = !is_last_word && p.eat_word("period");
+                columns.push(p.identifier()?);
+                if is_period {
+                    return Ok((columns, true));
+                }
+            }
+            Ok((columns, false))
+        })
+    }
+
+    /// Parses what follows ALTER CONSTRAINT.
+    pub(crate) fn constraint_change(&mut self) -> Parse<AlterTableAction> {
+        let name = &self.identifier()?;
+        if self.eat(K::Inherit) {
+            let change = ConstraintChange { name, timing: None, is_enforced: None, is_inherited: Some(true) };
+            return Ok(change.to_action());
+        }
+        let given = self.constraint_attributes()?;
+        let of_timing = Attributes { no_inherit: false, is_enforced: None, ..given };
+        let timing = of_timing.timing("FOREIGN KEY", AllowedAttributes::Deferrable)?.0;
+        let has_timing = timing.deferrable || given.not_deferrable || given.initially_immediate;
+        let (timing, is_inherited) = (has_timing.then_some(timing), given.no_inherit.then_some(false));
+        Ok(ConstraintChange { name, timing, is_enforced: given.is_enforced, is_inherited }.to_action())
+    }
+
+    /// Parses ENFORCED or NOT ENFORCED, if present.
+    pub(crate) fn enforcement(&mut self) -> Option<bool> {
+        let is_negated = self.is(K::Not);
+        if !self.is_word_at(usize::from(is_negated), "enforced") {
+            return None;
+        }
+        self.eat(K::Not);
+        self.advance();
+        Some(!is_negated)
     }
 
     /// Parses CHECK (condition).
     fn check(&mut self) -> Parse<(TableConstraintKind, ConstraintTiming)> {
         self.expect(K::Check)?;
         let condition = self.parenthesised(Self::expression)?;
-        let (timing, no_inherit) = self.constraint_timing("CHECK", AllowedAttributes::Check)?;
+        let attributes = self.constraint_attributes()?;
+        let (timing, no_inherit) = attributes.timing("CHECK", AllowedAttributes::Check)?;
+        let condition = condition.with_enforcement(attributes.is_enforced != Some(false));
         Ok((TableConstraintKind::Check { condition, no_inherit }, timing))
     }
 
@@ -128,8 +170,14 @@ impl Parser<'_> {
             return Ok((TableConstraintKind::KeyUsingIndex { primary, index }, timing));
         }
         let nulls_not_distinct = !primary && self.nulls_not_distinct()?;
-        let columns = self.column_names()?;
-        let parameters = self.index_parameters()?;
+        self.expect_sign(Sign::LeftParen)?;
+        let (columns, at) = (self.comma_list(Self::identifier)?, self.next_token_position());
+        let is_temporal = self.eat_all(&[K::Without, K::Overlaps]);
+        self.expect_sign(Sign::RightParen)?;
+        let mut parameters = self.index_parameters()?;
+        if is_temporal {
+            parameters.set_without_overlaps(at);
+        }
         let timing = self.constraint_timing(words, AllowedAttributes::Deferrable)?.0;
         Ok((TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters }, timing))
     }
@@ -184,7 +232,8 @@ impl Parser<'_> {
     /// Parses the referenced table, columns and actions after REFERENCES.
     pub(crate) fn references(&mut self) -> Parse<References> {
         let table = self.relation_path()?;
-        let columns = self.optional_column_names()?;
+        let (columns, has_period) =
+            if self.is_sign(Sign::LeftParen) { self.columns_and_period()? } else { Default::default() };
         let matching = self.foreign_key_match()?;
         let (mut on_delete, mut on_update) = (None, None);
         while on_delete.is_none() || on_update.is_none() {
@@ -213,13 +262,15 @@ impl Parser<'_> {
                 return Err(self.unexpected());
             }
         }
-        Ok(References {
+        let mut references = References {
             table,
             columns,
             matching,
             on_delete: on_delete.unwrap_or_default(),
             on_update: on_update.unwrap_or_default(),
-        })
+        };
+        references.set_periods((false, has_period));
+        Ok(references)
     }
 
     /// Parses MATCH, if present.
@@ -273,6 +324,12 @@ impl Parser<'_> {
         let mut written = Attributes::default();
         loop {
             let at = self.next_token_position();
+            if let Some(is_enforced) = self.enforcement() {
+                if written.is_enforced.replace(is_enforced) == Some(!is_enforced) {
+                    return Err(self.error_at("conflicting constraint properties", at));
+                }
+                continue;
+            }
             match self.keyword() {
                 Some(K::Deferrable) => {
                     self.advance();

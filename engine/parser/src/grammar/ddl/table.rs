@@ -150,11 +150,16 @@ impl Parser<'_> {
 
     /// Parses a table constraint if one follows.
     fn constraint_element(&mut self) -> Parse<Option<TableElement>> {
-        Ok(match self.not_null_constraint()? {
-            Some(column) => Some(TableElement::NotNull(column)),
-            None if self.is_table_constraint() => Some(TableElement::Constraint(self.table_constraint()?)),
-            None => None,
-        })
+        if !self.is_table_constraint() {
+            return Ok(None);
+        }
+        let constraint = self.table_constraint()?;
+        Ok(Some(match constraint.as_not_null() {
+            Some(own) if own == crate::ast::NotNull::on(own.column) => {
+                TableElement::NotNull(own.column.to_owned())
+            }
+            _ => TableElement::Constraint(constraint),
+        }))
     }
 
     /// Parses the keyword after INCLUDING or EXCLUDING in a LIKE clause.

@@ -122,7 +122,7 @@ impl Parser<'_> {
             }
             Some(K::Add) => {
                 self.advance();
-                DomainChange::AddConstraint(self.table_constraint()?)
+                DomainChange::AddConstraint(self.domain_constraint()?)
             }
             _ => {
                 self.expect_all(&[K::Validate, K::Constraint])?;
@@ -130,5 +130,18 @@ impl Parser<'_> {
             }
         };
         Ok(Statement::AlterDomain(Box::new(AlterDomain { name, change })))
+    }
+
+    /// Parses the constraint of ALTER DOMAIN ... ADD, where NOT NULL names no column.
+    fn domain_constraint(&mut self) -> Parse<crate::ast::TableConstraint> {
+        let at = self.next_token_position();
+        let is_named = self.keyword() == Some(K::Constraint);
+        if self.keyword_at(if is_named { 2 } else { 0 }) != Some(K::Not) {
+            return self.table_constraint();
+        }
+        let name = if self.eat(K::Constraint) { Some(self.identifier()?) } else { None };
+        self.expect_not_null()?;
+        Ok(crate::ast::NotNull { name: name.as_deref(), ..crate::ast::NotNull::on("value") }
+            .to_constraint(at))
     }
 }

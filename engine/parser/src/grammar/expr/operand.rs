@@ -3,6 +3,7 @@
 use super::Precedence;
 use crate::ast::{Expr, ExprKind, Literal, Operator, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
+use crate::lexer::numbers::decimal_text;
 
 impl Parser<'_> {
     /// Parses one operand, including any prefix operators.
@@ -57,8 +58,8 @@ impl Parser<'_> {
         let value = || self.tokens.value(token, self.text).to_owned();
         let text = || &self.text[token.start as usize..token.end as usize];
         let literal = match token.kind {
-            TokenKind::Integer => Literal::Integer(text().parse().unwrap_or_default()),
-            TokenKind::Number => Literal::Number(text().to_owned()),
+            TokenKind::Integer => Literal::Integer(decimal_text(text()).parse().unwrap_or_default()),
+            TokenKind::Number => Literal::Number(decimal_text(text()).into_owned()),
             TokenKind::String => Literal::String(value()),
             TokenKind::Bits => Literal::Bits(value()),
             TokenKind::HexBits => Literal::HexBits(value()),

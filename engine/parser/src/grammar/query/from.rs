@@ -1,6 +1,6 @@
 //! Parses joins and parenthesized items in FROM (table_ref, joined_table).
 
-use crate::ast::{FromItem, JoinCondition, JoinKind, Query, QueryBody, SourcePosition};
+use crate::ast::{FromItem, JoinCondition, JoinKind, Query, SourcePosition};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 /// The contents of a parenthesized FROM item.
@@ -152,24 +152,14 @@ impl Parser<'_> {
         Ok(JoinCondition::Using(columns, alias))
     }
 
-    /// Parses the mandatory alias of a subquery in FROM.
+    /// Parses the optional alias of a subquery in FROM.
     pub(super) fn aliased_query(
         &mut self,
         query: Box<Query>,
         lateral: bool,
         at: SourcePosition,
     ) -> Parse<FromItem> {
-        let alias = self.alias()?;
-        if alias.is_some() {
-            return Ok(FromItem::Query { lateral, query, alias, at });
-        }
-        let (what, example) = match query.body {
-            QueryBody::Values(_) => ("VALUES", "VALUES"),
-            _ => ("subquery", "SELECT"),
-        };
-        let mut error = self.error_at(format!("{what} in FROM must have an alias"), at);
-        error.hint = Some(format!("For example, FROM ({example} ...) [AS] foo."));
-        Err(error)
+        Ok(FromItem::Query { lateral, query, alias: self.alias()?, at })
     }
 
     /// Parses the optional alias of a parenthesized join.

@@ -32,10 +32,16 @@ impl Parser<'_> {
 
     /// Parses `table (columns), ...`, if present.
     fn vacuumed_tables(&mut self) -> Parse<Vec<(crate::ast::ObjectName, Vec<String>)>> {
-        if !self.is_identifier() {
+        if !self.is_identifier() && !self.is(K::Only) {
             return Ok(Vec::new());
         }
-        self.comma_list(|p| Ok((p.relation_path()?, p.optional_column_names()?)))
+        self.comma_list(|p| {
+            let (only, name) = (p.eat(K::Only), p.relation_path()?);
+            if !only {
+                p.eat_sign(Sign::Star);
+            }
+            Ok(Vacuum::target(name, p.optional_column_names()?, only))
+        })
     }
 
     /// Parses CLUSTER.
@@ -75,7 +81,11 @@ impl Parser<'_> {
         self.advance();
         let concurrently = self.eat(K::Concurrently);
         let is_relation = matches!(kind, Some(ObjectKind::Index | ObjectKind::Table));
-        let name = Some(if is_relation { self.relation_path()? } else { self.single_name()? });
+        let name = match kind {
+            _ if is_relation => Some(self.relation_path()?),
+            None | Some(ObjectKind::Database) if self.is_end() || self.is_sign(Sign::Semicolon) => None,
+            _ => Some(self.single_name()?),
+        };
         Ok(Statement::Reindex(Box::new(Reindex { options, kind, concurrently, name })))
     }
 

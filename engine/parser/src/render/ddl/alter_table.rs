@@ -18,6 +18,19 @@ impl Display for AlterTable {
 impl Display for Action {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self {
+            _ if let Some((column, value)) = self.as_set_expression() => {
+                write!(f, "ALTER COLUMN {} SET EXPRESSION AS ({value})", Name(column))
+            }
+            _ if let Some(change) = self.as_constraint_change() => {
+                write!(f, "ALTER CONSTRAINT {}", Name(change.name))?;
+                if let Some(timing) = change.timing {
+                    write!(f, "{timing}{}", when(!timing.deferrable, " NOT DEFERRABLE"))?;
+                }
+                let word =
+                    |value: Option<bool>, yes, no| value.map_or("", |value| if value { yes } else { no });
+                f.write_str(word(change.is_enforced, " ENFORCED", " NOT ENFORCED"))?;
+                f.write_str(word(change.is_inherited, " INHERIT", " NO INHERIT"))
+            }
             Action::AddColumn { if_not_exists, column } => {
                 write!(f, "ADD COLUMN {}{column}", when(*if_not_exists, "IF NOT EXISTS "))
             }

@@ -32,11 +32,12 @@ impl Display for ColumnConstraint {
         }
         match &self.kind {
             ColumnConstraintKind::Null => f.write_str("NULL"),
-            ColumnConstraintKind::NotNull => f.write_str("NOT NULL"),
-            ColumnConstraintKind::Default(value) => write!(f, "DEFAULT {}", Restricted(value)),
-            ColumnConstraintKind::Check { condition, no_inherit } => {
-                write!(f, "CHECK ({condition}){}", when(*no_inherit, " NO INHERIT"))
+            ColumnConstraintKind::NotNull => {
+                let no_inherit = self.as_not_null("").is_some_and(|own| own.no_inherit);
+                return write!(f, "NOT NULL{}", when(no_inherit, " NO INHERIT"));
             }
+            ColumnConstraintKind::Default(value) => write!(f, "DEFAULT {}", Restricted(value)),
+            ColumnConstraintKind::Check { condition, no_inherit } => check(f, condition, *no_inherit),
             ColumnConstraintKind::Generated(value) => write!(f, "GENERATED ALWAYS AS ({value}) STORED"),
             ColumnConstraintKind::VirtualGenerated(value) => {
                 write!(f, "GENERATED ALWAYS AS ({value}) VIRTUAL")
@@ -62,20 +63,24 @@ impl Display for TableConstraint {
             write!(f, "CONSTRAINT {} ", Name(name))?;
         }
         match &self.kind {
-            TableConstraintKind::Check { condition, no_inherit } => {
-                write!(f, "CHECK ({condition}){}", when(*no_inherit, " NO INHERIT"))
+            _ if let Some(own) = self.as_not_null() => {
+                write!(f, "NOT NULL {}{}", Name(own.column), when(own.no_inherit, " NO INHERIT"))
             }
+            TableConstraintKind::Check { condition, no_inherit } => check(f, condition, *no_inherit),
             TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters } => {
                 let words = if *primary { "PRIMARY KEY" } else { "UNIQUE" };
                 let nulls = when(*nulls_not_distinct, " NULLS NOT DISTINCT");
-                write!(f, "{words}{nulls} ({}){parameters}", Names(columns))
+                let overlaps = when(parameters.is_without_overlaps(), " WITHOUT OVERLAPS");
+                write!(f, "{words}{nulls} ({}{overlaps}){parameters}", Names(columns))
             }
             TableConstraintKind::KeyUsingIndex { primary, index } => {
                 let words = if *primary { "PRIMARY KEY" } else { "UNIQUE" };
                 write!(f, "{words} USING INDEX {}", Name(index))
             }
             TableConstraintKind::ForeignKey { columns, references } => {
-                write!(f, "FOREIGN KEY ({}) {references}", Names(columns))
+                f.write_str("FOREIGN KEY")?;
+                key_columns(f, columns, references.periods().0)?;
+                write!(f, " {references}")
             }
             TableConstraintKind::Exclude { access_method, elements, parameters, filter } => {
                 write!(f, "EXCLUDE{} (", NameClause(" USING ", access_method))?;
@@ -104,7 +109,7 @@ impl Display for IndexParameters {
             f,
             "{}{}",
             NamesClause(" INCLUDE ", &self.include),
-            Options(" WITH ", &self.options, Definition)
+            Options(" WITH ", &self.storage_options(), Definition)
         )?;
         NameClause(" USING INDEX TABLESPACE ", &self.tablespace).fmt(f)
     }
@@ -112,7 +117,8 @@ impl Display for IndexParameters {
 
 impl Display for References {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        write!(f, "REFERENCES {}{}", self.table, NamesClause(" ", &self.columns))?;
+        write!(f, "REFERENCES {}", self.table)?;
+        key_columns(f, self.column_names(), self.periods().1)?;
         f.write_str(match self.matching {
             ForeignKeyMatch::Simple => "",
             ForeignKeyMatch::Full => " MATCH FULL",
@@ -122,7 +128,20 @@ impl Display for References {
                 write!(f, " ON {event} {action}")?;
             }
         }
-        Ok(())
+        f.write_str(when(!self.is_enforced(), " NOT ENFORCED"))
+    }
+}
+
+fn check(f: &mut Formatter<'_>, condition: &crate::ast::Expr, no_inherit: bool) -> Result {
+    let (condition, is_enforced) = condition.split_enforcement();
+    write!(f, "CHECK ({condition}){}{}", when(no_inherit, " NO INHERIT"), when(!is_enforced, " NOT ENFORCED"))
+}
+
+/// Writes the columns of one side of a foreign key, if there are any.
+fn key_columns(f: &mut Formatter<'_>, columns: &[String], has_period: bool) -> Result {
+    match columns.split_last().filter(|_| has_period) {
+        Some((period, others)) => write!(f, " ({}, PERIOD {})", Names(others), Name(period)),
+        None => NamesClause(" ", columns).fmt(f),
     }
 }
 

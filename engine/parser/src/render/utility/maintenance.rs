@@ -10,9 +10,9 @@ use crate::render::{Clause, Joined, NameClause, NamesClause, when};
 impl Display for Vacuum {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         Options(" ", &self.options, Command).fmt(f)?;
-        for (place, (table, columns)) in self.tables.iter().enumerate() {
+        for (place, (table, columns, only)) in self.targets().enumerate() {
             let comma = if place == 0 { " " } else { ", " };
-            write!(f, "{comma}{table}{}", NamesClause(" ", columns))?;
+            write!(f, "{comma}{}{table}{}", when(only, "ONLY "), NamesClause(" ", columns))?;
         }
         Ok(())
     }

@@ -72,6 +72,7 @@ pub struct ForeignKeyLink {
     /// The link to the table that REFERENCES names, if `referenced_table` is one of its partitions.
     pub to_root: Option<Arc<ForeignKeyLink>>,
     search: OnceLock<Arc<Plan>>,
+    overlap_searches: [OnceLock<Arc<Plan>>; 2],
     /// The partitions of the referenced table, in a link from [`Binder::bind_foreign_key`].
     below: Option<ReferencedPartitions>,
     /// Tracks whether the table definitions in this link are still current in a later catalog snapshot.
@@ -227,7 +228,8 @@ impl Binder<'_> {
         parts: Option<&Partitions>,
     ) -> SqlResult<ForeignKeyGraph> {
         self.filtered_foreign_key_graph(table, parts, |binder, key, table| {
-            binder.should_fire(binder.catalog_snapshot.foreign_key_state(key, table))
+            let view = &binder.catalog_snapshot;
+            view.is_enforced(key.oid) && binder.should_fire(view.foreign_key_state(key, table))
         })
     }
 
@@ -361,6 +363,7 @@ impl Binder<'_> {
             rules,
             to_root,
             search: OnceLock::new(),
+            overlap_searches: Default::default(),
             below: None,
             validity: recorder.finish(self.catalog_snapshot.clone()),
         })
@@ -380,7 +383,9 @@ fn key_to_partition(root: &ForeignKeyLink, partition: &TableInfo) -> SqlResult<F
     let parent_columns: Option<Vec<usize>> = names.map(|name| partition.column_position(name)).collect();
     let parent_columns = parent_columns.ok_or_else(missing)?;
     let usable = partition.indexes.iter().filter(|index| {
-        index.can_be_referenced()
+        let has_period =
+            || index.temporal_key_columns().is_some_and(|own| own.last() == parent_columns.last());
+        (if root.has_period() { has_period() } else { index.can_be_referenced() })
             && index.valid
             && index.columns.len() == parent_columns.len()
             && parent_columns.iter().all(|column| index.has_column(*column))

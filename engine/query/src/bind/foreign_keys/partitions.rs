@@ -31,6 +31,8 @@ impl ForeignKeyLink {
     pub fn referencing_partitions(&self, view: &CatalogSnapshot, key: &[Datum]) -> Vec<Arc<TableInfo>> {
         let Some(values) = self.search_values(key) else { return Vec::new() };
         let all = self.foreign_key.columns.iter().copied().zip(&values).zip(self.column_pairs());
+        // A referencing period overlaps the key's period, and need not equal it.
+        let all = all.take(values.len() - usize::from(self.has_period()));
         let known: Vec<_> = all.filter(|(_, pair)| pair.has_own_equality()).map(|(known, _)| known).collect();
         let mut found = Vec::new();
         if let Some(root) = current_partitions(view, &self.referencing_table) {

@@ -12,7 +12,7 @@ use sextant_session::session::debug_switches::RewriteMode;
 use sextant_session::session::planner_switches::{Method, PlannerSwitches};
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::cast;
-use sextant_values::{Comparison, Datum, FormatContext, SqlType, compare, oids};
+use sextant_values::{Comparison, Datum, FormatContext, SqlError, SqlResult, SqlType, compare, oids};
 
 use super::{ForeignKeyLink, are_key_compatible, as_integer, as_key};
 use crate::bind::coerce::convert;
@@ -105,6 +105,19 @@ fn equality(ty: SqlType, left: Expr, right: Expr) -> Expr {
     Expr::Compare(Comparison::Eq, ty.for_equality_comparison(), Box::new((left, right)))
 }
 
+fn overlap(ty: SqlType, left: Expr, right: Expr) -> SqlResult<Expr> {
+    let found = sextant_functions::find("&&", &[ty, ty]);
+    let function = found.map_err(|_| SqlError::internal("a period has no overlap operator"))?.function;
+    let (args, arg_types) = (vec![left, right], vec![ty; 2]);
+    Ok(Expr::Call(Box::new(Call {
+        function,
+        args,
+        arg_types,
+        result_type: SqlType::BOOL,
+        expands_variadic: false,
+    })))
+}
+
 fn scan(table: Arc<TableInfo>, with_id: bool) -> Rel {
     Rel::Table { alias: table.name.clone(), table, locking: None, with_id }
 }
@@ -154,6 +167,48 @@ impl ForeignKeyLink {
             Arc::new(sextant_planner::plan_for_needed_columns(rows, needed, RewriteMode::On(switches)))
         };
         if key.iter().any(Datum::is_null) { plan() } else { self.search.get_or_init(plan).clone() }
+    }
+
+    /// Whether the last column of the key is a PERIOD, which the periods of the referenced rows must cover together.
+    pub fn has_period(&self) -> bool {
+        self.referenced_index.temporal_key().is_some()
+    }
+
+    /// For a key with a period, returns the plan that finds the referenced or the referencing rows whose other columns equal its
+    /// parameters, and whose period overlaps the last parameter. A result has the period and the row ID.
+    pub fn overlap_plan(&self, of_referenced: bool) -> SqlResult<Arc<Plan>> {
+        if let Some(plan) = self.overlap_searches[usize::from(of_referenced)].get() {
+            return Ok(plan.clone());
+        }
+        let (table, columns) = match of_referenced {
+            true => (&self.referenced_table, &self.foreign_key.parent_columns),
+            false => (&self.referencing_table, &self.foreign_key.columns),
+        };
+        let mut conditions = Vec::with_capacity(columns.len());
+        for (at, (n, pair)) in columns.iter().zip(self.column_pairs()).enumerate() {
+            let (column, value, ty) = (Expr::Column(*n), Expr::Param(at), pair.referenced);
+            conditions.push(match (at + 1 == columns.len(), of_referenced) {
+                (true, _) => overlap(ty, column, value)?,
+                (false, true) => equality(ty, column, value),
+                (false, false) => pair.equals_search_value(column, value),
+            });
+        }
+        let output =
+            columns.last().into_iter().chain([&table.columns.len()]).map(|n| Expr::Column(*n)).collect();
+        let rows = Rel::Project(Box::new(filtered(scan(table.clone(), true), conditions)), output);
+        let switches = PlannerSwitches::ALL_ENABLED.without(Method::IndexOnlyScan);
+        let plan = sextant_planner::plan_for_needed_columns(rows, vec![true; 2], RewriteMode::On(switches));
+        Ok(self.overlap_searches[usize::from(of_referenced)].get_or_init(|| Arc::new(plan)).clone())
+    }
+
+    /// Returns the parameters of [`ForeignKeyLink::overlap_plan`], or `None` if no row can have the key.
+    pub fn overlap_values(&self, key: &[Datum], of_referenced: bool) -> Option<Vec<Datum>> {
+        if of_referenced { self.key_in_referenced_types(key) } else { self.search_values(key) }
+    }
+
+    /// Returns a query for the referencing columns of the rows that their NULLs do not exempt, followed by one more column.
+    pub fn all_referencing_keys(&self) -> Rel {
+        self.referencing_keys(scan(self.referencing_table.clone(), false), 0)
     }
 
     /// Returns the key columns, followed by `tag`, of the referencing rows that their NULLs do not exempt.
@@ -219,8 +274,13 @@ impl Binder<'_> {
         });
         let (key, width) = (&link.foreign_key, left.width());
         let pairs = link.column_pairs().zip(key.columns.iter().zip(&key.parent_columns));
-        let on =
-            pairs.map(|(pair, (own, n))| pair.equals_referenced(Expr::Column(width + own), Expr::Column(*n)));
+        let on = pairs.map(|(pair, (own, n))| {
+            let (own, other) = (Expr::Column(width + own), Expr::Column(*n));
+            let is_period = link.has_period() && key.parent_columns.last() == Some(n);
+            let overlaps =
+                is_period.then(|| overlap(pair.referenced, own.clone(), other.clone()).ok()).flatten();
+            overlaps.unwrap_or_else(|| pair.equals_referenced(own, other))
+        });
         let join = Rel::Join { kind: JoinKind::Semi, left, right, on: Expr::from_conjuncts(on.collect()) };
         Rel::Project(Box::new(join), key.parent_columns.iter().map(|n| Expr::Column(*n)).collect())
     }

@@ -14,7 +14,8 @@ use std::sync::Arc;
 use operator_class::{class_clauses, inverted_class, refuse_other_equality};
 use sextant_catalog::{
     AccessMethod, CatalogSnapshot, ConstraintTiming, Exclusion, IndexClauses, IndexColumn, IndexEntryKind,
-    IndexExpr, IndexInfo, KeyClauses, KeySource, NewIndex, Partitioning, Relation, TableInfo, stored_expr,
+    IndexExpr, IndexInfo, KeyClauses, KeySource, NewIndex, Partitioning, Relation, TableInfo, TemporalKey,
+    stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
@@ -83,6 +84,8 @@ pub(super) struct KeySpec {
     constraint: bool,
     /// The operator for each column of an EXCLUDE constraint.
     operators: Vec<String>,
+    /// Whether this is a key WITHOUT OVERLAPS. It has `operators` like an EXCLUDE constraint.
+    is_temporal: bool,
     timing: ConstraintTiming,
     include: Vec<String>,
     predicate: Option<ast::Expr>,
@@ -130,6 +133,7 @@ impl KeySpec {
             nulls_equal: false,
             constraint: true,
             operators: Vec::new(),
+            is_temporal: false,
             timing,
             include: Vec::new(),
             predicate: None,
@@ -165,6 +169,7 @@ impl KeySpec {
             nulls_equal: false,
             constraint: true,
             operators: elements.iter().map(|(_, operator)| operator.symbol.to_string()).collect(),
+            is_temporal: false,
             timing,
             include: Vec::new(),
             predicate: filter.cloned(),
@@ -173,10 +178,23 @@ impl KeySpec {
         })
     }
 
+    /// Marks the last column of a PRIMARY KEY or UNIQUE constraint WITHOUT OVERLAPS.
+    pub(super) fn without_overlaps(self) -> SqlResult<KeySpec> {
+        if self.columns.len() < 2 {
+            return Err(SqlError::syntax("constraint using WITHOUT OVERLAPS needs at least two columns"));
+        }
+        let operators =
+            std::iter::repeat_n("=", self.columns.len() - 1).chain(["&&"]).map(str::to_owned).collect();
+        Ok(KeySpec { method: AccessMethod::Gist, unique: false, operators, is_temporal: true, ..self })
+    }
+
     /// Applies the INCLUDE, WITH and USING INDEX TABLESPACE clauses of a constraint.
     pub(super) fn with_parameters(self, parameters: &ast::IndexParameters) -> SqlResult<KeySpec> {
-        let options =
-            merge_storage_options(Vec::new(), &parameters.options, ParameterOwner::Index(self.method))?;
+        let options = merge_storage_options(
+            Vec::new(),
+            &parameters.storage_options(),
+            ParameterOwner::Index(self.method),
+        )?;
         refuse_tablespace(parameters.tablespace.as_ref())?;
         Ok(KeySpec { include: parameters.include.clone(), options, ..self })
     }
@@ -224,7 +242,8 @@ impl KeySpec {
         Ok(KeySpec {
             name: None,
             columns: columns.collect::<SqlResult<_>>()?,
-            primary: index.primary,
+            primary: index.primary || index.temporal_key() == Some(TemporalKey::Primary),
+            is_temporal: index.temporal_key().is_some(),
             method: index.display_method(),
             unique: index.unique,
             nulls_equal: index.nulls_equal,
@@ -262,6 +281,22 @@ fn refuse_for_method(method: AccessMethod, create: &ast::CreateIndex) -> SqlResu
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
 }
 
+fn check_temporal_key(table: &TableInfo, key: &KeySpec) -> SqlResult<()> {
+    if key.nulls_equal {
+        return Err(SqlError::unsupported("NULLS NOT DISTINCT in a key WITHOUT OVERLAPS"));
+    }
+    let period =
+        key.columns.last().and_then(|part| table.column_position(&part.name)).map(|n| &table.columns[n]);
+    match period.filter(|column| column.ty.range_element().or(column.ty.multirange_element()).is_none()) {
+        Some(column) => {
+            let message =
+                format!("column \"{}\" in WITHOUT OVERLAPS is not a range or multirange type", column.name);
+            Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))
+        }
+        None => Ok(()),
+    }
+}
+
 fn check_column_count(columns: usize) -> SqlResult<()> {
     if columns <= COLUMNS_MAX {
         return Ok(());
@@ -270,12 +305,16 @@ fn check_column_count(columns: usize) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message))
 }
 
+fn key_kind(is_primary: bool) -> &'static str {
+    if is_primary { "PRIMARY KEY" } else { "UNIQUE" }
+}
+
 /// Rejects a unique key that lacks a partition key column, because uniqueness is enforced only within each partition.
 fn check_key_covers_partition_key(
     table: &TableInfo,
     by: &Partitioning,
     columns: &[IndexColumn],
-    primary: bool,
+    kind: &str,
 ) -> SqlResult<()> {
     // Strings that the index considers equal must be routed to the same partition.
     let covers = |own: &IndexColumn, key: &IndexColumn| {
@@ -285,7 +324,6 @@ fn check_key_covers_partition_key(
     let is_in = |key: &&IndexColumn| key.column().is_some() && columns.iter().any(|own| covers(own, key));
     let Some(missing) = by.keys.iter().find(|key| !is_in(key)) else { return Ok(()) };
     let message = "unique constraint on partitioned table must include all partitioning columns";
-    let kind = if primary { "PRIMARY KEY" } else { "UNIQUE" };
     Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(format!(
         "{kind} constraint on table \"{}\" lacks column \"{}\" which is part of the partition key.",
         table.name,
@@ -296,6 +334,17 @@ fn check_key_covers_partition_key(
 impl Ddl<'_> {
     /// Resolves a key specification into an index definition, generating a name if necessary.
     fn new_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<(NewIndex, IndexClauses)> {
+        if key.is_temporal {
+            check_temporal_key(table, &key)?;
+        }
+        let plain =
+            key.columns.iter().filter(|part| part.expr.is_none()).map(|part| &part.name).chain(&key.include);
+        let place = match (key.primary, key.constraint && key.unique) {
+            (true, _) => "primary keys",
+            (false, true) => "unique constraints",
+            (false, false) => "indexes",
+        };
+        self.refuse_virtual(table, plain.filter_map(|name| table.column_position(name)), place)?;
         let mut keys = Vec::new();
         let mut columns: Vec<IndexColumn> = Vec::with_capacity(key.columns.len());
         for part in &key.columns {
@@ -315,7 +364,7 @@ impl Ddl<'_> {
         if key.unique
             && let Some(by) = &table.partitioning
         {
-            check_key_covers_partition_key(table, by, &columns, key.primary)?;
+            check_key_covers_partition_key(table, by, &columns, key_kind(key.primary))?;
         }
         let predicate = match &key.predicate {
             Some(expr) => Some(Arc::new(self.binder()?.bind_index_predicate(table, expr)?)),
@@ -334,7 +383,7 @@ impl Ddl<'_> {
                     let mut free = std::iter::once(column.clone()).chain(numbered);
                     parts.extend(free.find(|name| !parts.contains(name)));
                 }
-                let label = match (key.constraint, key.operators.is_empty()) {
+                let label = match (key.constraint, key.operators.is_empty() || key.is_temporal) {
                     (_, false) => "excl",
                     (true, true) => "key",
                     (false, true) => "idx",
@@ -354,11 +403,24 @@ impl Ddl<'_> {
         let include = include.collect::<SqlResult<Vec<usize>>>()?;
         let (mut method, mut exclusion) = (key.method, None);
         if !key.operators.is_empty() {
-            if table.partitioning.is_some() {
-                let message = "exclusion constraints are not supported on partitioned tables";
-                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            if let Some(by) = &table.partitioning {
+                if !self.view().follows(sextant_values::PostgresVersion::V17) {
+                    let message = "exclusion constraints are not supported on partitioned tables";
+                    return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+                }
+                // Only rows with equal partition keys are sure to be in one partition.
+                let equal = columns.iter().zip(&key.operators).filter(|(_, symbol)| *symbol == "=");
+                let equal: Vec<IndexColumn> = equal.map(|(column, _)| column.clone()).collect();
+                let kind = if key.is_temporal { key_kind(key.primary) } else { "EXCLUDE" };
+                check_key_covers_partition_key(table, by, &equal, kind)?;
             }
-            (method, exclusion) = self.exclusion(key.method, &key.operators, (&mut columns, &mut keys))?;
+            let temporal = key.is_temporal.then_some(if key.primary {
+                TemporalKey::Primary
+            } else {
+                TemporalKey::Unique
+            });
+            (method, exclusion) =
+                self.exclusion((key.method, temporal), &key.operators, (&mut columns, &mut keys))?;
         }
         let index = NewIndex {
             include,
@@ -366,7 +428,7 @@ impl Ddl<'_> {
             method,
             unique: key.unique,
             nulls_equal: key.nulls_equal,
-            primary: key.primary,
+            primary: key.primary && !key.is_temporal,
             constraint: key.constraint,
             exclusion,
             timing: key.timing,
@@ -382,7 +444,7 @@ impl Ddl<'_> {
     /// first.
     fn exclusion(
         &mut self,
-        method: AccessMethod,
+        (method, temporal): (AccessMethod, Option<TemporalKey>),
         operators: &[String],
         (columns, clauses): (&mut Vec<IndexColumn>, &mut Vec<KeyClauses>),
     ) -> SqlResult<(AccessMethod, Option<Arc<Exclusion>>)> {
@@ -393,7 +455,8 @@ impl Ddl<'_> {
         let operators = places.iter().map(|n| operators[*n].clone()).collect();
         let written =
             (0..columns.len()).filter_map(|n| places.iter().position(|place| *place == n)).collect();
-        let exclusion = Exclusion::new(method, operators, written, columns, &self.view())?;
+        let exclusion =
+            Exclusion::new(method, operators, written, columns, &self.view())?.with_temporal_key(temporal);
         for (symbol, part) in exclusion.operators.iter().zip(columns.iter()) {
             self.binder()?.check_exclusion_operator(symbol, part.ty)?;
         }
@@ -476,6 +539,9 @@ impl Ddl<'_> {
 
     /// Creates the index for `key` and returns the updated table.
     pub(super) async fn add_index(&mut self, table: &TableInfo, key: KeySpec) -> SqlResult<Arc<TableInfo>> {
+        if key.is_temporal {
+            self.db.catalog.require_later_versions_format("have keys WITHOUT OVERLAPS").await?;
+        }
         let index = self.new_index(table, key)?;
         self.make_index(table, index).await
     }
@@ -565,6 +631,7 @@ impl Ddl<'_> {
             nulls_equal: create.nulls_not_distinct,
             constraint: false,
             operators: Vec::new(),
+            is_temporal: false,
             timing: ConstraintTiming::Fixed,
             include,
             predicate: create.filter.clone(),

@@ -141,7 +141,9 @@ fn tables_of(
         ReindexObjectKind::Schema => {
             Some(ctx.schema_oid_by_name(view, name)?.ok_or_else(|| undefined_schema(name))?)
         }
-        ReindexObjectKind::Database | ReindexObjectKind::System if *name != ctx.session().database => {
+        ReindexObjectKind::Database | ReindexObjectKind::System
+            if !name.is_empty() && *name != ctx.session().database =>
+        {
             let message = "can only reindex the currently open database";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }

@@ -113,6 +113,10 @@ impl Ddl<'_> {
             self.grant_on_large_objects(grant, objects, &to).await?;
             return Ok(if grant.grant { "GRANT" } else { "REVOKE" });
         }
+        if let GrantTarget::Objects(ObjectKind::Parameter, settings) = &grant.on {
+            self.grant_on_parameters(grant, settings).await?;
+            return Ok(if grant.grant { "GRANT" } else { "REVOKE" });
+        }
         let (kind, targets) = self.locked_targets(&grant.on).await?;
         let to = self.grantees(&grant.roles)?;
         if let GrantTarget::AllInSchemas(ObjectKind::Function | ObjectKind::Routine, schemas) = &grant.on
@@ -262,7 +266,8 @@ impl Ddl<'_> {
 
     fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<ObjectAddress> {
         let local = self.ctx.local_name(name)?;
-        if sextant_system_views::find(local.schema(), local.name()).is_some() {
+        if sextant_system_views::find_in(self.ctx.reported_version(), local.schema(), local.name()).is_some()
+        {
             return Err(SqlError::unsupported("GRANT or REVOKE on system catalogs and views"));
         }
         let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;
@@ -412,14 +417,7 @@ impl Ddl<'_> {
         }
         let given = privileges & may;
         self.allow_maintain(grant, given).await?;
-        if given.is_empty() || !is_all && given != privileges {
-            let (code, how) = match grant.grant {
-                true => ("01007", "were granted"),
-                false => ("01006", "could be revoked"),
-            };
-            let amount = if given.is_empty() { "no" } else { "not all" };
-            self.warn(code, format!("{amount} privileges {how} for {shown}"));
-        }
+        self.warn_if_incomplete(grant, (privileges, given), is_all, shown);
         let Grant { grant, grant_option: option, cascade, .. } = *grant;
         let what = AclChange {
             is_grant: grant,
@@ -429,7 +427,14 @@ impl Ddl<'_> {
             privileges: given,
             grantor: by,
         };
-        let after = acl.with_change(&what, owner, &inherits)?;
+        let after = match view.follows(sextant_values::PostgresVersion::V17) {
+            true => acl
+                .clone()
+                .with_owner_maintain(true)
+                .with_change(&what, owner, &inherits)?
+                .with_owner_maintain(false),
+            false => acl.with_change(&what, owner, &inherits)?,
+        };
         if after == acl {
             return Ok(());
         }
@@ -445,9 +450,28 @@ impl Ddl<'_> {
         self.db.catalog.set_acl(self.txn, on, after).await
     }
 
-    /// Returns the privileges that ALL stands for. GRANT includes MAINTAIN only in a session that reports version 17.
+    /// Warns if the current role could grant or revoke only the privileges `given` of those `wanted`.
+    pub(super) fn warn_if_incomplete(
+        &mut self,
+        grant: &Grant,
+        (wanted, given): (PrivilegeSet, PrivilegeSet),
+        is_all: bool,
+        shown: &str,
+    ) {
+        if given.is_empty() || !is_all && given != wanted {
+            let (code, how) = match grant.grant {
+                true => ("01007", "were granted"),
+                false => ("01006", "could be revoked"),
+            };
+            let amount = if given.is_empty() { "no" } else { "not all" };
+            self.warn(code, format!("{amount} privileges {how} for {shown}"));
+        }
+    }
+
+    /// Returns the privileges that ALL stands for. GRANT includes MAINTAIN from version 17 on, of the volume or the session.
     pub(super) fn meaning_of_all(&self, grant: &Grant, of: AclObjectKind) -> PrivilegeSet {
-        if !grant.grant || self.ctx.reports_version_17() {
+        let version = self.ctx.reported_version().max(self.db.catalog.view(None).postgres_version());
+        if !grant.grant || version >= sextant_values::PostgresVersion::V17 {
             of.known_privileges()
         } else {
             of.all_privileges()

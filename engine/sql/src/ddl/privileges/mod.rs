@@ -6,6 +6,7 @@ pub(crate) mod grant;
 pub(crate) mod membership;
 pub(crate) mod owned;
 pub(crate) mod owner;
+mod parameter;
 pub(crate) mod role;
 pub(crate) mod role_setting;
 mod stored_items;

@@ -79,6 +79,8 @@ pub(crate) async fn refuse_role_in_use(
         let how = if object.owner_oid == role { "owner of" } else { "privileges for" };
         format!("{how} large object {}", object.oid)
     }));
+    let settings = view.parameter_acls().filter(|(_, acl)| acl.mentions_role(role));
+    lines.extend(settings.map(|(setting, _)| format!("privileges for parameter {setting}")));
     for other in view.databases().filter(|other| other.oid != view.current_database_oid()) {
         let other_db = db.open_sibling(other).await?;
         let there = other_db.catalog.view(None);
@@ -263,6 +265,7 @@ impl Ddl<'_> {
     /// Revokes all privileges granted to a role, and removes the role's default privileges.
     async fn revoke_all_from_role(&mut self, role: u32) -> SqlResult<()> {
         self.remove_role_from_policies(role).await?;
+        self.revoke_parameters_from_role(role).await?;
         let view = self.view();
         let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
         // Like REVOKE, this removes only what the current role granted or could have granted.

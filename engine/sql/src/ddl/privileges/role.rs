@@ -2,11 +2,11 @@
 
 use std::mem::discriminant;
 
-use sextant_catalog::{DependencyTarget, ObjectAddress, RoleInfo};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, DependencyTarget, Membership, ObjectAddress, RoleInfo};
 use sextant_parser::ast::{AlterRole, CreateRole, DropRole, RoleName, RoleOption};
 use sextant_session::Notice;
 use sextant_values::password::{SALT_BYTES, Verifier};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, decode_text, sqlstate};
+use sextant_values::{Datum, PostgresVersion, SqlError, SqlResult, SqlType, decode_text, sqlstate};
 
 use super::owned::refuse_role_in_use;
 use crate::ddl::Ddl;
@@ -66,6 +66,51 @@ impl Ddl<'_> {
     pub(crate) fn has_createrole(&mut self) -> bool {
         let (view, own) = (self.view(), self.ctx.role());
         view.is_superuser(own) || view.role(own).is_some_and(|role| role.create_role)
+    }
+
+    /// Whether CREATEROLE covers only the roles that are held WITH ADMIN OPTION, as from version 16 on.
+    pub(super) fn limits_createrole(&mut self) -> bool {
+        self.view().follows(PostgresVersion::V17)
+    }
+
+    /// Fails with 42501 if CREATEROLE is limited, and the current role may not do `verb` to `role`.
+    pub(super) fn check_administers(&mut self, role: &RoleInfo, verb: &str) -> SqlResult<()> {
+        let is_admin = self.has_createrole() && self.view().has_admin_option(self.ctx.role(), role.oid);
+        if !self.limits_createrole() || self.is_superuser() || is_admin && !role.superuser {
+            return Ok(());
+        }
+        Err(denied(format!("permission denied to {verb} role")).detail(match role.superuser {
+            true => format!("Only roles with the SUPERUSER attribute may {verb} roles with the SUPERUSER attribute."),
+            false => format!(
+                "Only roles with the CREATEROLE attribute and the ADMIN option on role \"{}\" may {verb} this role.",
+                role.name
+            ),
+        }))
+    }
+
+    /// Returns the first attribute among `options` that the current role lacks, and so cannot pass on. A new role may be denied any.
+    fn lacking_attribute(&mut self, options: &[RoleOption], is_new: bool) -> Option<&'static str> {
+        let view = self.view();
+        let own = view.role(self.ctx.role()).filter(|own| !own.superuser)?;
+        options.iter().find_map(|option| {
+            let (on, has, name) = match *option {
+                RoleOption::Superuser(on) => (on, false, "SUPERUSER"),
+                RoleOption::CreateDatabase(on) => (on, own.create_db, "CREATEDB"),
+                RoleOption::Replication(on) => (on, own.replication, "REPLICATION"),
+                RoleOption::BypassRowSecurity(on) => (on, own.bypass_rls, "BYPASSRLS"),
+                _ => return None,
+            };
+            ((on || !is_new) && !has).then_some(name)
+        })
+    }
+
+    /// Makes the current role an administrator of a role that it has created, with the options of `createrole_self_grant`.
+    async fn grant_to_creator(&mut self, role: u32) -> SqlResult<()> {
+        let options = self.ctx.setting("createrole_self_grant").unwrap_or_default().to_ascii_lowercase();
+        let has = |option: &str| options.split(',').any(|one| one.trim() == option);
+        let plain = Membership::new(role, self.ctx.role(), BOOTSTRAP_SUPERUSER_OID);
+        let own = Membership { admin: true, inherit: Some(has("inherit")), may_set: has("set"), ..plain };
+        self.db.catalog.grant_membership(self.txn, own).await
     }
 
     /// Returns the current definition of a role named in a statement, or fails if it does not exist.
@@ -135,8 +180,18 @@ impl Ddl<'_> {
         for option in &create.options {
             self.apply_role_option(&mut new, option)?;
         }
+        let is_limited = self.limits_createrole() && !self.is_superuser();
+        if is_limited && !self.has_createrole() {
+            return Err(denied("permission denied to create role")
+                .detail("Only roles with the CREATEROLE attribute may create roles."));
+        }
+        if let Some(name) = self.lacking_attribute(&create.options, true).filter(|_| is_limited) {
+            return Err(denied("permission denied to create role").detail(format!(
+                "Only roles with the {name} attribute may create roles with the {name} attribute."
+            )));
+        }
         let lacking = match &new {
-            _ if self.is_superuser() => None,
+            _ if is_limited || self.is_superuser() => None,
             new if new.superuser => Some("must be superuser to create superusers"),
             new if new.replication => Some("must be superuser to create replication users"),
             new if new.bypass_rls => Some("must be superuser to create bypassrls users"),
@@ -147,6 +202,9 @@ impl Ddl<'_> {
         refuse_new_name(&create.name)?;
         self.refuse_known_role(&create.name)?;
         let new = self.db.catalog.create_role(self.txn, new).await?;
+        if is_limited {
+            self.grant_to_creator(new.oid).await?;
+        }
         for option in &create.options {
             match option {
                 RoleOption::InRole(roles) => {
@@ -187,6 +245,20 @@ impl Ddl<'_> {
         for option in &alter.options {
             self.apply_role_option(&mut new, option)?;
         }
+        if old.oid == BOOTSTRAP_SUPERUSER_OID && !new.superuser && self.limits_createrole() {
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "permission denied to alter role")
+                .detail("The bootstrap superuser must have the SUPERUSER attribute."));
+        }
+        // From version 16 on, the attribute is only the default for later grants.
+        if new.inherit != old.inherit && self.limits_createrole() {
+            for one in self.view().memberships().filter(|one| one.member == old.oid && one.inherit.is_none())
+            {
+                self.db
+                    .catalog
+                    .grant_membership(self.txn, Membership { inherit: Some(old.inherit), ..*one })
+                    .await?;
+            }
+        }
         if new != old {
             self.db.catalog.alter_role(self.txn, new.clone()).await?;
         }
@@ -198,7 +270,7 @@ impl Ddl<'_> {
                 }
                 RoleOption::RemoveMembers(members) => {
                     let members = self.resolve_roles(members)?;
-                    self.remove_members(&new, &members, &[]).await?;
+                    self.remove_members(&new, &members, &[], false).await?;
                 }
                 _ => {}
             }
@@ -210,7 +282,24 @@ impl Ddl<'_> {
         if self.is_superuser() {
             return Ok(());
         }
+        // Every role may change its own password.
+        let is_own_password = role.oid == self.ctx.role()
+            && !options.is_empty()
+            && options.iter().all(|option| matches!(option, RoleOption::Password(_)));
         let says = |what: fn(&RoleOption) -> bool| options.iter().any(what);
+        if self.limits_createrole() {
+            if is_own_password
+                || says(|option| matches!(option, RoleOption::Members(_) | RoleOption::RemoveMembers(_)))
+                    && options.len() == 1
+            {
+                return Ok(());
+            }
+            self.check_administers(role, "alter")?;
+            return self.lacking_attribute(options, false).map_or(Ok(()), |name| {
+                Err(denied("permission denied to alter role")
+                    .detail(format!("Only roles with the {name} attribute may change the {name} attribute.")))
+            });
+        }
         if role.superuser || says(|option| matches!(option, RoleOption::Superuser(_))) {
             let message = "must be superuser to alter superuser roles or change superuser attribute";
             return Err(denied(message));
@@ -222,10 +311,6 @@ impl Ddl<'_> {
         if says(|option| matches!(option, RoleOption::BypassRowSecurity(_))) {
             return Err(denied("must be superuser to change bypassrls attribute"));
         }
-        // Every role may change its own password.
-        let is_own_password = role.oid == self.ctx.role()
-            && !options.is_empty()
-            && options.iter().all(|option| matches!(option, RoleOption::Password(_)));
         if is_own_password || self.has_createrole() { Ok(()) } else { Err(denied("permission denied")) }
     }
 
@@ -250,6 +335,7 @@ impl Ddl<'_> {
                 let message = format!("{whose} user cannot be dropped");
                 return Err(SqlError::new(sqlstate::OBJECT_IN_USE, message));
             }
+            self.check_administers(role, "drop")?;
             if role.superuser && !self.is_superuser() {
                 return Err(denied("must be superuser to drop superusers"));
             }
@@ -282,6 +368,7 @@ impl Ddl<'_> {
         refuse_new_name(name)?;
         refuse_new_name(to)?;
         self.refuse_known_role(to)?;
+        self.check_administers(role, "rename")?;
         if role.superuser && !self.is_superuser() {
             return Err(denied("must be superuser to rename superusers"));
         }
@@ -308,6 +395,7 @@ impl Ddl<'_> {
         if !self.has_createrole() {
             return Err(denied("must have CREATEROLE privilege"));
         }
+        view.role(role).map_or(Ok(()), |role| self.check_administers(role, "comment on"))?;
         Ok(ObjectAddress::Role(role))
     }
 }

@@ -32,6 +32,9 @@ impl Ddl<'_> {
             Some(role) => {
                 refuse_system_role(role)?;
                 let role = self.require_role(role)?;
+                if role.oid != self.ctx.role() {
+                    self.check_administers(&role, "alter")?;
+                }
                 if role.superuser && !self.is_superuser() {
                     return Err(denied("must be superuser to alter superusers"));
                 }
@@ -64,9 +67,14 @@ impl Ddl<'_> {
         name.contains('.') && !self.ctx.settings().is_some_and(is_listed)
     }
 
-    /// Fails with 42501 if a role that is not a superuser stores an application's own setting for a role, database or routine.
+    fn may_set(&mut self, name: &str) -> bool {
+        let view = self.db.catalog.view(Some(self.txn));
+        view.has_parameter_privilege(self.ctx.role(), name, sextant_catalog::PrivilegeSet::SET)
+    }
+
+    /// Fails with 42501 if a role without the privilege SET stores an application's own setting for a role, database or routine.
     pub(crate) fn check_custom_setting(&mut self, name: &str) -> SqlResult<()> {
-        match self.is_custom_setting(name) && !self.is_superuser() {
+        match self.is_custom_setting(name) && !self.may_set(name) {
             true => Err(setting_denied(name)),
             false => Ok(()),
         }
@@ -83,8 +91,9 @@ impl Ddl<'_> {
             None if self.is_superuser() => all.clear(),
             // As in PostgreSQL, RESET ALL keeps what the role could not set.
             None => all.retain(|one| {
-                one.split_once('=')
-                    .is_some_and(|(name, _)| self.ctx.is_superuser_only(name) || self.is_custom_setting(name))
+                one.split_once('=').is_some_and(|(name, _)| {
+                    (self.ctx.is_superuser_only(name) || self.is_custom_setting(name)) && !self.may_set(name)
+                })
             }),
             Some(SetVariable { name, value, .. }) => {
                 self.ctx.check_set_privilege(&self.db.catalog.view(Some(self.txn)), name)?;

@@ -113,7 +113,7 @@ fn creation_flags(options: &Options<'_>, has_slot: bool) -> SqlResult<[bool; 4]>
 
 impl Ddl<'_> {
     pub(super) async fn create_subscription(&mut self, create: &CreateSubscription) -> SqlResult<()> {
-        let options = Options::new(&create.options, &[options::STORED, options::AT_CREATION].concat())?;
+        let options = Options::new(&create.options, &[&options::STORED[..], &options::AT_CREATION].concat())?;
         let mut subscription = Subscription {
             oid: self.db.catalog.allocate_oid(),
             name: create.name.clone(),

@@ -8,8 +8,17 @@ use sextant_values::lsn::parse_lsn;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 /// The options that ALTER SUBSCRIPTION ... SET can change.
-pub(super) const STORED: [&str; 5] =
-    ["slot_name", "synchronous_commit", "binary", "streaming", "disable_on_error"];
+pub(super) const STORED: [&str; 9] = [
+    "slot_name",
+    "synchronous_commit",
+    "binary",
+    "streaming",
+    "disable_on_error",
+    "password_required",
+    "run_as_owner",
+    "origin",
+    "failover",
+];
 /// The other options of CREATE SUBSCRIPTION.
 pub(super) const AT_CREATION: [&str; 5] = ["connect", "enabled", "create_slot", "copy_data", "two_phase"];
 
@@ -84,7 +93,20 @@ impl<'a> Options<'a> {
         for option in self.0 {
             match option.name.as_str() {
                 "binary" => subscription.is_binary = flag_option(option)?,
-                "streaming" => subscription.is_streaming = flag_option(option)?,
+                "streaming" => {
+                    let is_parallel =
+                        text_option(option).is_ok_and(|value| value.eq_ignore_ascii_case("parallel"));
+                    subscription.is_streaming = is_parallel || flag_option(option)?;
+                }
+                // Only a superuser owns a subscription, and PostgreSQL asks none for a password.
+                "password_required" => _ = flag_option(option)?,
+                "run_as_owner" if !flag_option(option)? => {
+                    return Err(SqlError::unsupported("run_as_owner = false"));
+                }
+                "failover" if flag_option(option)? => return Err(SqlError::unsupported("failover = true")),
+                "origin" if !text_option(option)?.eq_ignore_ascii_case("any") => {
+                    return Err(SqlError::unsupported("an origin other than any"));
+                }
                 "disable_on_error" => subscription.disables_on_error = flag_option(option)?,
                 "slot_name" => match text_option(option)? {
                     "none" => subscription.slot = None,

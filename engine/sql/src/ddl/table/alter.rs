@@ -95,7 +95,7 @@ impl Ddl<'_> {
                 match action {
                     Action::SetOptions(options) => self.set_view_options(name, options, &[]).await?,
                     Action::ResetOptions(names) => self.set_view_options(name, &[], names).await?,
-                    Action::SetDefault { column, value } => {
+                    Action::SetDefault { column, value } if action.as_set_expression().is_none() => {
                         self.set_view_default(name, column, Some(value)).await?;
                     }
                     Action::DropDefault { column } => self.set_view_default(name, column, None).await?,
@@ -136,6 +136,9 @@ impl Ddl<'_> {
     pub(crate) async fn apply_alter_action(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         self.check_row_type_changeable(name, action)?;
         match action {
+            _ if let Some((column, value)) = action.as_set_expression() => {
+                Box::pin(self.set_expression(name, column, value)).await
+            }
             Action::OfType(ty) => self.set_type_of_table(name, Some(ty)).await,
             Action::NotOf => self.set_type_of_table(name, None).await,
             Action::AddColumn { if_not_exists, column } => {
@@ -263,7 +266,7 @@ impl Ddl<'_> {
             _ => {
                 let key = table_key(constraint)?;
                 if key.primary {
-                    if table.primary_key().is_some() {
+                    if table.primary_constraint().is_some() {
                         return Err(several_primary_keys(&table.name));
                     }
                     table =
@@ -290,10 +293,10 @@ impl Ddl<'_> {
         table: Arc<TableInfo>,
         names: impl Iterator<Item = &'n str>,
     ) -> SqlResult<Arc<TableInfo>> {
-        let mut columns = Vec::new();
+        let (view, mut columns) = (self.view(), Vec::new());
         for name in names {
             let n = table.column_position(name).ok_or_else(|| no_key_column(name))?;
-            if !table.columns[n].not_null {
+            if !view.has_valid_not_null(&table, n) {
                 columns.push(n);
             }
         }
@@ -302,6 +305,9 @@ impl Ddl<'_> {
         }
         let (facts, mut unproven) = (self.row_facts(&table)?, columns.clone());
         unproven.retain(|n| !facts.prove(&RowFacts::null_test(&Expr::Column(*n), false)));
+        for n in unproven.extract_if(.., |n| view.is_virtual_column(&table, *n)).collect::<Vec<_>>() {
+            Box::pin(self.validate_virtual_not_null(&table, n)).await?;
+        }
         let snapshot = self.txn.unbounded_snapshot();
         let mut scan = TableScan::new(snapshot);
         let mut batch = RowBatch::new();
@@ -316,12 +322,29 @@ impl Ddl<'_> {
                 }
             }
         }
+        for mut own in columns.iter().filter_map(|n| view.not_null_constraint(&table, *n)).collect::<Vec<_>>()
+        {
+            own.is_valid = true;
+            self.db.catalog.record_not_null(self.txn, &own).await?;
+        }
         self.db.catalog.set_not_null(self.txn, &table, &columns, true).await
     }
 
     async fn validate_constraint(&mut self, table: &ObjectName, name: &str) -> SqlResult<()> {
         // This lock does not block writers, which already enforce a NOT VALID constraint.
         let table = self.lock(table, TableLock::ShareUpdateExclusive).await?;
+        let view = self.view();
+        if let Some(own) = view.not_null_named(&table, name) {
+            return Box::pin(self.validate_not_null(&table, &own)).await;
+        }
+        let checks = table.checks.iter().map(|check| (check.oid, &check.name));
+        let mut all = checks.chain(table.foreign_keys.iter().map(|key| (key.oid, &key.name)));
+        if all.any(|(oid, own)| own == name && !view.is_enforced(oid)) {
+            return Err(SqlError::new(
+                sqlstate::OBJECT_NOT_IN_STATE,
+                "cannot validate NOT ENFORCED constraint",
+            ));
+        }
         let mut changed = (*table).clone();
         if let Some(check) = changed.checks.iter_mut().find(|check| check.name == name && !check.valid) {
             check.valid = true;
@@ -391,6 +414,7 @@ pub(crate) fn contains_nulls_error(table: &TableInfo, n: usize) -> SqlError {
 /// Returns the name of an action as PostgreSQL's error messages spell it.
 fn words(action: &Action) -> &'static str {
     match action {
+        _ if action.as_set_expression().is_some() => "ALTER COLUMN ... SET EXPRESSION",
         Action::AddColumn { .. } => "ADD COLUMN",
         Action::DropColumn { .. } => "DROP COLUMN",
         Action::SetType { .. } => "ALTER COLUMN ... SET DATA TYPE",

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use sextant_catalog::{Relation, TableInfo, stored_expr};
 use sextant_parser::ast::{
     AlterTableAction as Action, ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming,
-    ObjectName, TableConstraint, TableConstraintKind,
+    NotNull, ObjectName, TableConstraint, TableConstraintKind,
 };
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{PostgresVersion, SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
 use super::create::serial;
@@ -25,7 +25,21 @@ impl Ddl<'_> {
             return Ok(());
         }
         let is_divided = table.partitioning.is_some();
+        let has_not_null_rows = self.view().follows(PostgresVersion::V18);
         let message = match action {
+            _ if action.as_set_expression().is_some() => {
+                return Err(SqlError::unsupported(
+                    "SET EXPRESSION with ONLY on a table that has child tables",
+                ));
+            }
+            Action::DropNotNull { .. } | Action::DropConstraint { .. } if has_not_null_rows => return Ok(()),
+            Action::SetNotNull { column } if has_not_null_rows && !is_divided => {
+                let is_new = table.column_position(column).is_some_and(|n| !table.columns[n].not_null);
+                if !is_new {
+                    return Ok(());
+                }
+                "constraint must be added to child tables too"
+            }
             Action::AddColumn { .. } => "column must be added to child tables too",
             Action::DropColumn { .. } if is_divided => {
                 "cannot drop column from only the partitioned table when partitions exist"
@@ -106,7 +120,26 @@ impl Ddl<'_> {
     /// Rejects changes to inherited columns and constraints, which can be changed only through the parent.
     pub(crate) fn refuse_on_inherited(&mut self, name: &ObjectName, action: &Action) -> SqlResult<()> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
+        let view = self.view();
         match action {
+            _ if let Some((column, _)) = action.as_set_expression()
+                && view.is_inherited_column(&table, column) =>
+            {
+                Err(SqlError::unsupported("SET EXPRESSION on an inherited column")
+                    .hint("Change the parent table's column."))
+            }
+            Action::DropNotNull { column } if view.follows(PostgresVersion::V18) => {
+                match table.column_position(column).and_then(|n| view.not_null_constraint(&table, n)) {
+                    Some(own) if own.parent_count > 0 => {
+                        let message = format!(
+                            "cannot drop inherited constraint \"{}\" of relation \"{}\"",
+                            own.name, table.name
+                        );
+                        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+                    }
+                    _ => Ok(()),
+                }
+            }
             Action::DropColumn { name, .. } => self.refuse_inherited(&table, name, "drop"),
             Action::DropExpression { column, .. } if self.view().is_inherited_column(&table, column) => {
                 let message = "cannot drop generation expression from inherited column";
@@ -179,7 +212,23 @@ impl Ddl<'_> {
             if below && self.child_needs_no_change(&table, action)? {
                 return Ok(());
             }
+            let view = self.view();
+            let is_no_inherit = |column: &str| {
+                table
+                    .column_position(column)
+                    .is_some_and(|n| table.columns[n].not_null && !view.passes_on_not_null(&table, n))
+            };
             let followers = match action {
+                _ if let Some(change) = action.as_constraint_change() => {
+                    return self.change_constraint(name, change).await;
+                }
+                Action::AddConstraint(constraint) if let Some(given) = constraint.as_not_null() => {
+                    return self.add_not_null(name, given).await;
+                }
+                Action::SetNotNull { column } if is_no_inherit(column) && !self.only => {
+                    return self.add_not_null(name, NotNull::on(column)).await;
+                }
+                Action::DropNotNull { column } if is_no_inherit(column) => Vec::new(),
                 Action::AddConstraint(TableConstraint {
                     kind: TableConstraintKind::ForeignKey { .. },
                     ..
@@ -252,7 +301,11 @@ impl Ddl<'_> {
         column: &ColumnDefinition,
         followers: &[Arc<TableInfo>],
     ) -> SqlResult<()> {
-        if column.constraints.iter().any(|of| matches!(of.kind, ColumnConstraintKind::Identity { .. })) {
+        let is_identity = |of: &ColumnConstraint| matches!(of.kind, ColumnConstraintKind::Identity { .. });
+        let shares_identity = followers.iter().all(|child| child.partition_of.is_some())
+            && self.view().follows(PostgresVersion::V17);
+        let has_identity = column.constraints.iter().any(is_identity);
+        if has_identity && !shares_identity {
             let message = "cannot recursively add identity column to table that has child tables";
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
@@ -264,7 +317,10 @@ impl Ddl<'_> {
         column
             .constraints
             .retain(|constraint| !matches!(constraint.kind, ColumnConstraintKind::Unique { .. }));
+        column.constraints.retain(|constraint| constraint.as_not_null("").is_none_or(|own| !own.no_inherit));
         for constraint in &mut column.constraints {
+            // A child's NOT NULL constraint gets its name from the parent's.
+            constraint.name = None;
             if matches!(constraint.kind, ColumnConstraintKind::PrimaryKey(_)) {
                 (constraint.kind, constraint.timing) =
                     (ColumnConstraintKind::NotNull, ConstraintTiming::default());
@@ -274,17 +330,27 @@ impl Ddl<'_> {
         for follower in followers {
             self.alter_recursively(&name_of(follower), &inherited, true).await?;
         }
+        if let Some(of) =
+            followers.first().and_then(|child| child.partition_of.as_ref()).filter(|_| has_identity)
+        {
+            self.share_identity_below(of.parent).await?;
+        }
         for constraint in constraints {
             self.alter_recursively(name, &Action::AddConstraint(constraint), false).await?;
         }
         Ok(())
     }
 
-    /// Rewrites the definition of a just-added serial column so that child tables use the parent's sequence.
+    /// Rewrites the definition of a just-added serial or identity column so that child tables use the parent's sequence.
     async fn share_sequence(&mut self, name: &ObjectName, column: &mut ColumnDefinition) -> SqlResult<()> {
         let Some(ty) = &mut column.ty else { return Ok(()) };
-        let Some(integer) = serial(ty) else { return Ok(()) };
-        ty.name.parts = vec!["pg_catalog".to_owned(), integer.catalog_name().to_owned()];
+        let given = column.constraints.len();
+        column.constraints.retain(|of| !matches!(of.kind, ColumnConstraintKind::Identity { .. }));
+        match serial(ty) {
+            Some(integer) => ty.name.parts = vec!["pg_catalog".to_owned(), integer.catalog_name().to_owned()],
+            None if column.constraints.len() == given => return Ok(()),
+            None => {}
+        }
         let (table, n) = self.lock_column(name, &column.name).await?;
         let default =
             stored_expr::parse_stored_expression(table.columns[n].default.as_deref().unwrap_or("NULL"))?;
@@ -354,11 +420,19 @@ impl Ddl<'_> {
             Action::DropConstraint { name, .. }
             | Action::ValidateConstraint { name }
             | Action::AlterConstraint { name, .. } => Ok(!table.has_constraint(name)),
+            // The child keeps a constraint that it defines itself or also inherits from another parent.
+            Action::DropNotNull { column } if self.view().follows(PostgresVersion::V18) => {
+                let view = self.view();
+                let Some(n) = table.column_position(column) else { return Ok(true) };
+                Ok(view.defines_not_null(table, n)
+                    || view.not_null_constraint(table, n).is_none_or(|own| own.parent_count > 0))
+            }
             // No lock is needed if the parent had the constraint already, because the partition cannot lose it.
             Action::SetNotNull { column } if table.partition_of.is_some() => {
-                let is_not_null =
-                    |of: &TableInfo| of.column_position(column).is_some_and(|n| of.columns[n].not_null);
                 let committed = self.db.catalog.view(None);
+                let is_not_null = |of: &TableInfo| {
+                    of.column_position(column).is_some_and(|n| committed.has_valid_not_null(of, n))
+                };
                 Ok(is_not_null(table) && committed.parents_of(table).iter().any(|parent| is_not_null(parent)))
             }
             Action::DropExpression { column, .. } => {

@@ -96,6 +96,7 @@ impl Ddl<'_> {
         {
             self.lock(name, strongest).await?;
         }
+        let actions = &self.with_not_null_drops(name, actions)?;
         let mut read = Vec::new();
         for action in actions {
             if let Action::SetType { using: Some(using), .. } = action {
@@ -127,6 +128,20 @@ impl Ddl<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Replaces DROP CONSTRAINT of a NOT NULL constraint by DROP NOT NULL.
+    fn with_not_null_drops(&mut self, name: &ObjectName, actions: &[Action]) -> SqlResult<Vec<Action>> {
+        let (view, found) = (self.view(), self.find(name)?);
+        let replacement = |action: &Action| {
+            let (Action::DropConstraint { name, .. }, Some(Relation::Table(table))) = (action, &found) else {
+                return None;
+            };
+            Some(Action::DropNotNull {
+                column: table.columns[view.not_null_named(table, name)?.column].name.clone(),
+            })
+        };
+        Ok(actions.iter().map(|action| replacement(action).unwrap_or_else(|| action.clone())).collect())
     }
 
     /// Changes column types in a table and its descendants. A table that is reachable through two parents is converted only once.

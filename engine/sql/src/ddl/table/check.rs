@@ -7,7 +7,7 @@ use sextant_catalog::{ObjectId, TableInfo, identifiers, stored};
 use sextant_executor::enforce_check_constraints;
 use sextant_expr::RowFacts;
 use sextant_parser::ast;
-use sextant_query::bind::BoundCheck;
+use sextant_query::bind::{BoundCheck, Scope};
 use sextant_session::Notice;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
@@ -31,28 +31,41 @@ impl Ddl<'_> {
             let message = format!("cannot add NO INHERIT constraint to partitioned table \"{}\"", table.name);
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        let bound = self.binder()?.bind_check_condition(&table, condition)?;
-        let name = name_of_constraint(&table, name, || {
-            let mut columns = Vec::new();
-            bound.collect_columns(&mut columns);
-            (column_of_check(&table, &columns), "check")
-        })?;
+        let (condition, is_enforced) = condition.split_enforcement();
+        let (valid, bound) = (valid && is_enforced, self.binder()?.bind_check_condition(&table, condition)?);
+        let mut columns = Vec::new();
+        match table.live_columns().any(|(_, column)| column.generated) {
+            // `bound` has the expressions of virtual columns in their place.
+            true => self
+                .binder()?
+                .bind_row_expression(condition, &Scope::for_table(&table, &table.name))?
+                .0
+                .collect_columns(&mut columns),
+            false => bound.collect_columns(&mut columns),
+        }
+        let name = name_of_constraint(&table, name, || (column_of_check(&table, &columns), "check"))?;
         let check = BoundCheck { name, condition: bound };
         if valid {
             self.validate_check(&table, &check).await?;
         }
         let text = self.binder()?.stored_expr_text(condition)?;
-        self.db.catalog.add_check(self.txn, &table, (check.name, text), (valid, alone)).await
+        let table =
+            self.db.catalog.add_check(self.txn, &table, (check.name.clone(), text), (valid, alone)).await?;
+        if let Some(own) = table.checks.iter().find(|own| own.name == check.name) {
+            self.db.catalog.set_enforced(self.txn, own.oid, is_enforced).await?;
+        }
+        Ok(table)
     }
 
     /// Returns what the NOT NULL and valid CHECK constraints of a locked table prove about its rows.
     pub(super) fn row_facts(&mut self, table: &TableInfo) -> SqlResult<RowFacts> {
+        let view = self.view();
         let mut binder = self.binder()?;
         let valid = table.checks.iter().filter(|check| check.valid);
         // A constraint that cannot be bound proves nothing.
         let checks: Vec<_> = valid.filter_map(|check| binder.bind_stored_check(table, check).ok()).collect();
         let not_null: Vec<_> =
-            table.live_columns().filter(|(_, column)| column.not_null).map(|(n, _)| n).collect();
+            table.live_columns().map(|(n, _)| n).filter(|n| view.stores_no_null(table, *n)).collect();
         Ok(RowFacts::new(&checks, &not_null))
     }
 

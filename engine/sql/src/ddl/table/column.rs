@@ -29,10 +29,12 @@ impl Ddl<'_> {
         if_not_exists: bool,
     ) -> SqlResult<()> {
         let mut table = self.lock(name, TableLock::AccessExclusive).await?;
-        let definition = self.definition(column, &table.name)?;
+        let (definition, is_virtual) = (self.definition(column, &table.name)?, self.defines_virtual(column));
+        let not_nulls: Vec<_> =
+            column.constraints.iter().filter_map(|one| one.as_not_null(&column.name)).collect();
         self.lock_used_type(definition.column.declared.as_ref()).await?;
         self.lock_collation(definition.column.ty).await?;
-        let (mut new, compression) = (definition.column, column.compression.as_deref());
+        let (mut new, properties) = (definition.column, column.storage_and_compression());
         if table.column_position(&new.name).is_some() {
             let message = format!("column \"{}\" of relation \"{}\" already exists", new.name, table.name);
             if if_not_exists {
@@ -46,7 +48,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
         }
         let primary = definition.keys.iter().any(|key| key.primary);
-        if primary && table.primary_key().is_some() {
+        if primary && table.primary_constraint().is_some() {
             return Err(several_primary_keys(&table.name));
         }
         let sequence = match definition.sequence {
@@ -78,12 +80,22 @@ impl Ddl<'_> {
             table = self.spell_out_whole_rows(&table).await?;
         }
         let before = self.view();
-        table = self.with_column(table, column).await?;
+        let n = table.columns.len();
+        if is_virtual {
+            table = self.db.catalog.add_column(self.txn, &table, column).await?;
+            self.make_virtual(&table, n).await?;
+            if table.columns[n].not_null {
+                self.validate_virtual_not_null(&table, n).await?;
+            }
+        } else {
+            table = self.with_column(table, column).await?;
+        }
+        if !self.view().is_inherited_column(&table, &table.columns[n].name) {
+            self.describe_new_not_nulls(&table, &not_nulls).await?;
+        }
         self.move_row_fields(before, table.oid).await?;
         table = self.view().table(table.oid).cloned().unwrap_or(table);
-        if let Some(method) = compression {
-            self.set_compression(&table, table.columns.len() - 1, method).await?;
-        }
+        self.init_column_properties(&table, table.columns.len() - 1, properties).await?;
         if let Some(sequence) = sequence {
             let last = table.columns.len() - 1;
             self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, last).await?;
@@ -122,7 +134,7 @@ impl Ddl<'_> {
     }
 
     /// Validates the generation expression of a new column and returns the text to store.
-    fn generation_expression_text(
+    pub(super) fn generation_expression_text(
         &mut self,
         table: &TableInfo,
         column: &ColumnInfo,
@@ -166,7 +178,7 @@ impl Ddl<'_> {
 
     pub(crate) async fn drop_not_null(&mut self, name: &ObjectName, column: &str) -> SqlResult<()> {
         let (table, n) = self.lock_column(name, column).await?;
-        if table.primary_key().is_some_and(|key| key.has_column(n)) {
+        if table.primary_constraint().is_some_and(|key| key.has_column(n)) {
             let message = format!("column \"{column}\" is in a primary key");
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }

@@ -61,7 +61,9 @@ impl Ddl<'_> {
             () if !own.unique => return refused(format!("\"{index}\" is not a unique index")),
             () if own.predicate.is_some() => return refused(format!("\"{index}\" is a partial index")),
             () if columns.is_none() => return refused(format!("index \"{index}\" contains expressions")),
-            () if primary && table.primary_key().is_some() => return Err(several_primary_keys(&table.name)),
+            () if primary && table.primary_constraint().is_some() => {
+                return Err(several_primary_keys(&table.name));
+            }
             () => {}
         }
         let view = self.view();

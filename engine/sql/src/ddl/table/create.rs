@@ -16,7 +16,7 @@ use sextant_parser::ast::{
 use sextant_query::bind::{ResolvedType, is_system_column};
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
+use sextant_values::{PostgresVersion, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::foreign_key::ForeignKeySpec;
 use super::inherited_check::NamedCheck;
@@ -71,6 +71,8 @@ pub(crate) struct NewTableParts<'a> {
     pub(crate) statistics: Vec<ExtendedStatistics>,
     /// The 0-based numbers of the columns whose generation expression is written in the statement.
     generated: Vec<usize>,
+    /// The names of the columns that are virtual if they are generated.
+    virtual_columns: Vec<String>,
 }
 
 /// Whether binding a default may have failed only because it refers to the table being created, or to that
@@ -132,7 +134,6 @@ impl Ddl<'_> {
         let inherits = self.add_parents(&create.inherits, (namespace, &name), &mut pieces).await?;
         let inherited_checks = pieces.checks.len();
         let mut refined: Vec<&str> = Vec::new();
-        let mut not_null = Vec::new();
         for element in &create.elements {
             match element {
                 TableElement::Column(column) if column.ty.is_none() && (parent.is_some() || of_type != 0) => {
@@ -147,12 +148,16 @@ impl Ddl<'_> {
                     self.add_definition(column, (namespace, &name), &mut pieces).await?;
                 }
                 TableElement::Like(like) => self.add_like(like, (namespace, &name), &mut pieces).await?,
-                TableElement::Constraint(constraint) => add_constraint(constraint, &mut pieces)?,
-                TableElement::NotNull(column) => not_null.push(column),
+                TableElement::Constraint(constraint) if constraint.as_not_null().is_none() => {
+                    add_constraint(constraint, &mut pieces)?;
+                }
+                TableElement::Constraint(_) | TableElement::NotNull(_) => {}
             }
         }
-        for column in not_null {
-            let own = pieces.columns.iter_mut().find(|own| own.name == *column).ok_or_else(|| {
+        pieces.virtual_columns = self.virtual_column_names(create)?;
+        let not_nulls = super::not_null::declared_not_nulls(create);
+        for column in not_nulls.iter().map(|one| one.column) {
+            let own = pieces.columns.iter_mut().find(|own| own.name == column).ok_or_else(|| {
                 let message = format!("column \"{column}\" of relation \"{name}\" does not exist");
                 SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
             })?;
@@ -165,6 +170,7 @@ impl Ddl<'_> {
         }
         let redefined = pieces.take_redefined_checks(inherited_checks);
         let repeated = std::mem::take(&mut pieces.repeated_checks);
+        super::inherited_check::merge_enforcement(&mut pieces.checks, &repeated, &redefined)?;
         if let Some(((parent, _), _)) = &parent {
             self.refuse_mixed_persistence(&parent.name, (namespace, parent.namespace), "create")?;
         }
@@ -188,6 +194,7 @@ impl Ddl<'_> {
         if let Some(((parent, by), bound)) = parent {
             table = self.make_partition_of((&parent, &by), table, bound).await?;
         }
+        self.describe_new_not_nulls(&table, &not_nulls).await?;
         self.init_properties(&table, create).await?;
         self.note_on_commit(table.oid, create.on_commit, create.persistence)
     }
@@ -216,7 +223,7 @@ impl Ddl<'_> {
             });
         }
         for check in &parent.checks {
-            let condition = super::inherited_check::copied_condition(parent, check, name)?;
+            let condition = self.copied_condition(parent, check, name)?;
             pieces.checks.push((Some(check.name.clone()), Cow::Owned(condition)));
         }
         Ok(())
@@ -260,6 +267,12 @@ impl Ddl<'_> {
                     let key = ForeignKeySpec::new(&constraint.name, columns, references, constraint.timing);
                     pieces.foreign_keys.push(key);
                 }
+                Kind::Generated(value) | Kind::VirtualGenerated(value)
+                    if pieces.columns[own].generated && self.view().follows(PostgresVersion::V17) =>
+                {
+                    pieces.columns[own].default = Some(self.binder()?.stored_expr_text(value)?);
+                    pieces.generated.push(own);
+                }
                 Kind::Identity { .. } | Kind::Generated(_) | Kind::VirtualGenerated(_) => {
                     let what =
                         if let Kind::Identity { .. } = constraint.kind { "identity" } else { "generated" };
@@ -285,9 +298,18 @@ impl Ddl<'_> {
             return Err(duplicate_column_error(&definition.column.name));
         }
         let at = inherited.unwrap_or(pieces.columns.len());
+        let is_new_generation =
+            definition.column.generated && inherited.is_some_and(|at| !pieces.columns[at].generated);
+        if is_new_generation && self.view().follows(PostgresVersion::V17) {
+            let message =
+                format!("child column \"{}\" specifies generation expression", definition.column.name);
+            return Err(SqlError::new(sqlstate::INVALID_COLUMN_DEFINITION, message)
+                .hint("A child table column cannot be generated unless its parent column is."));
+        }
         if inherited.is_some_and(|at| pieces.columns[at].generated) {
             let name = &definition.column.name;
             let message = match (&definition.column, definition.sequence.is_some()) {
+                (own, _) if own.generated && self.view().follows(PostgresVersion::V17) => None,
                 (own, _) if own.generated => {
                     Some(format!("child column \"{name}\" specifies generation expression"))
                 }
@@ -370,6 +392,11 @@ impl Ddl<'_> {
                 .await?;
         }
         table = self.store_generation_expressions(table, &pieces.generated).await?;
+        for (n, column) in table.live_columns() {
+            if column.generated && pieces.virtual_columns.contains(&column.name) {
+                self.make_virtual(&table, n).await?;
+            }
+        }
         pieces.keys.sort_by_key(|k| !k.primary);
         for key in KeySpec::distinct(pieces.keys) {
             let comment = key.comment.clone();
@@ -510,7 +537,7 @@ impl Ddl<'_> {
                     return Err(SqlError::syntax(message));
                 }
                 Kind::Generated(value) | Kind::VirtualGenerated(value) => {
-                    if matches!(constraint.kind, Kind::VirtualGenerated(_)) {
+                    if matches!(constraint.kind, Kind::VirtualGenerated(_)) && !self.defines_virtual(column) {
                         let message = format!(
                             "virtual generated column \"{name}\" is computed when a row is written, like a stored one"
                         );
@@ -619,6 +646,7 @@ pub(crate) fn table_key(constraint: &TableConstraint) -> SqlResult<KeySpec> {
         TableConstraintKind::Key { primary, nulls_not_distinct, columns, parameters } => {
             let timing = timing(constraint.timing);
             let key = KeySpec::constraint(constraint.name.clone(), columns, *primary, timing)?;
+            let key = if parameters.is_without_overlaps() { key.without_overlaps()? } else { key };
             Ok(key.with_parameters(parameters)?.with_nulls_equal(*nulls_not_distinct))
         }
         TableConstraintKind::KeyUsingIndex { .. } => Err(SqlError::unsupported("a constraint USING INDEX")),

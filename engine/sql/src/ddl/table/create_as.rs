@@ -124,7 +124,7 @@ impl Ddl<'_> {
             None => self.fill(&table, *source).await?,
             // The query is restricted as in REFRESH, so that a view cannot be created that could never be refreshed.
             Some(_) => {
-                let ctx = self.ctx.restricted_to_owner_of(&self.view(), oid)?;
+                let ctx = self.ctx.for_maintenance_of(&self.view(), oid)?;
                 Ddl { source: self.source, ..Ddl::new(self.db, &ctx, self.txn, self.notices) }
                     .fill(&table, *source)
                     .await?

@@ -204,7 +204,8 @@ impl Ddl<'_> {
         }
         let Some(table) = self.view().table(table.oid).cloned() else { return Ok(()) };
         let changed = TableInfo { partition_of: None, ..(*table).clone() };
-        self.db.catalog.alter_table(self.txn, &table, changed).await.map(drop)
+        self.db.catalog.alter_table(self.txn, &table, changed).await?;
+        self.share_identity_below(table.oid).await
     }
 
     /// Rejects ALTER TABLE on a partition whose detach is pending.

@@ -61,7 +61,11 @@ impl Ddl<'_> {
         }
         self.refuse_mixed_foreign_key(&table, &parent)?;
         let columns = columns_of(&table, &spec.columns)?;
-        let (index, parent_columns) = referred(&parent, &references.columns)?;
+        self.refuse_virtual(&table, columns.iter().copied(), "foreign key constraints")?;
+        let (index, parent_columns) = match references.periods() {
+            (false, false) => referred(&parent, references.column_names())?,
+            _ => referred_with_period(&parent, references)?,
+        };
         if parent.oid != table.oid {
             self.check_references_privilege(parent.oid, &parent_columns)?;
         }
@@ -87,10 +91,13 @@ impl Ddl<'_> {
             on_update: action(&references.on_update),
             full: references.matching == ForeignKeyMatch::Full,
             timing: timing(spec.timing),
-            valid,
+            valid: valid && references.is_enforced(),
         };
         refuse_generated(&table, &new)?;
         let table = self.db.catalog.add_foreign_key(self.txn, &table, new).await?;
+        if let Some(key) = table.foreign_keys.last().filter(|_| !references.is_enforced()) {
+            self.db.catalog.set_enforced(self.txn, key.oid, false).await?;
+        }
         if let Some(key) = table.foreign_keys.last().filter(|key| key.valid) {
             self.validate_foreign_key(&table, key).await?;
         }
@@ -133,7 +140,10 @@ pub(super) fn new_referencing_tables(
     seen: &mut BTreeSet<u32>,
 ) -> Vec<Arc<TableInfo>> {
     let mut found = Vec::new();
-    for (child, _) in view.declared_foreign_keys_to(table).into_iter().filter(|(_, key)| seen.insert(key.oid))
+    for (child, _) in view
+        .declared_foreign_keys_to(table)
+        .into_iter()
+        .filter(|(_, key)| view.is_enforced(key.oid) && seen.insert(key.oid))
     {
         let partitions = view.partition_tree(child.oid).into_iter().skip(1);
         found.push(child);
@@ -181,6 +191,10 @@ fn columns_of(table: &TableInfo, names: &[String]) -> SqlResult<Vec<usize>> {
 /// Returns the unique index that a foreign key references, and the referenced columns in the order they were listed.
 fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, Vec<usize>)> {
     if named.is_empty() {
+        if parent.primary_constraint().is_some_and(|key| key.temporal_key().is_some()) {
+            let message = "foreign key must use PERIOD when referencing a primary key using WITHOUT OVERLAPS";
+            return Err(SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message));
+        }
         let key = parent.primary_key().filter(|key| key.valid).ok_or_else(|| {
             let message = format!("there is no primary key for referenced table \"{}\"", parent.name);
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
@@ -211,6 +225,57 @@ fn referred(parent: &TableInfo, named: &[String]) -> SqlResult<(Arc<IndexInfo>, 
         )?;
     refuse_deferrable(index, "unique constraint", parent)?;
     Ok((index.clone(), columns))
+}
+
+/// Like [`referred`], for a foreign key with PERIOD, which references a key WITHOUT OVERLAPS.
+fn referred_with_period(
+    parent: &TableInfo,
+    references: &References,
+) -> SqlResult<(Arc<IndexInfo>, Vec<usize>)> {
+    let invalid = |message: String| SqlError::new(sqlstate::INVALID_FOREIGN_KEY, message);
+    let uses_period = |on: &str, not_on: &str| {
+        invalid(format!("foreign key uses PERIOD on the {on} table but not the {not_on} table"))
+    };
+    for (event, action) in [("UPDATE", &references.on_update), ("DELETE", &references.on_delete)] {
+        if *action != ForeignKeyAction::NoAction {
+            let message = format!("unsupported ON {event} action for foreign key constraint using PERIOD");
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+    }
+    let named = columns_of(parent, references.column_names())?;
+    let found = match references.periods() {
+        (false, _) => return Err(uses_period("referenced", "referencing")),
+        _ if named.is_empty() => {
+            let key =
+                parent.primary_constraint().and_then(|key| Some((key.clone(), key.temporal_key_columns()?)));
+            key.ok_or_else(|| uses_period("referencing", "referenced"))?
+        }
+        (true, false) => return Err(uses_period("referencing", "referenced")),
+        (true, true) => {
+            let fits = |own: Vec<usize>| {
+                own.len() == named.len()
+                    && own.last() == named.last()
+                    && own.iter().all(|n| named.contains(n))
+            };
+            let key = parent
+                .indexes
+                .iter()
+                .find(|index| index.temporal_key_columns().is_some_and(fits))
+                .ok_or_else(|| {
+                    invalid(format!(
+                        "there is no unique constraint matching given keys for referenced table \"{}\"",
+                        parent.name
+                    ))
+                })?;
+            (key.clone(), named)
+        }
+    };
+    if found.0.timing.is_deferrable() {
+        let message =
+            format!("cannot use a deferrable unique constraint for referenced table \"{}\"", parent.name);
+        return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));
+    }
+    Ok(found)
 }
 
 /// Rejects a deferrable key as the target of a foreign key, because it may temporarily contain duplicates.

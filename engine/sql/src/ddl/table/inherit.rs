@@ -4,12 +4,12 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{NewColumn, TableInfo};
+use sextant_catalog::{CatalogSnapshot, NewColumn, TableInfo};
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::undefined_table;
 use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{PostgresVersion, SqlError, SqlResult, sqlstate};
 
 use super::create::NewTableParts;
 use crate::ddl::Ddl;
@@ -47,7 +47,8 @@ impl Ddl<'_> {
                 let message = format!("relation \"{}\" would be inherited from more than once", table.name);
                 return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
             }
-            for (_, column) in table.live_columns() {
+            let view = self.view();
+            for (n, column) in table.live_columns() {
                 let generated = |text: &str| rename(text, Renaming::Table { from: &table.name, to: name });
                 let default = match &column.default {
                     Some(text) if column.generated => Some(generated(text)?),
@@ -58,7 +59,8 @@ impl Ddl<'_> {
                     name: column.name.clone(),
                     ty: column.ty,
                     declared: column.declared.clone(),
-                    not_null: column.not_null && column.identity.is_none(),
+                    not_null: view.passes_on_not_null(&table, n)
+                        && (column.identity.is_none() || view.follows(PostgresVersion::V18)),
                     default,
                     generated: column.generated,
                     identity: None,
@@ -66,7 +68,7 @@ impl Ddl<'_> {
                 self.merge_inherited(new, pieces)?;
             }
             for check in table.checks.iter().filter(|check| !check.alone) {
-                let condition = Cow::Owned(super::inherited_check::copied_condition(&table, check, name)?);
+                let condition = Cow::Owned(self.copied_condition(&table, check, name)?);
                 match pieces.checks.iter().any(|(known, _)| known.as_ref() == Some(&check.name)) {
                     true => pieces.repeated_checks.push((check.name.clone(), condition)),
                     false => pieces.checks.push((Some(check.name.clone()), condition)),
@@ -188,7 +190,7 @@ impl Ddl<'_> {
             );
         }
         self.refuse_transitions(&table, ("an inheritance child", "in inheritance hierarchies"))?;
-        check_child_columns(&parent, &table)?;
+        check_child_columns(&self.view(), &parent, &table)?;
         self.require_parent_checks(&parent, &table)?;
         let is_column = |name: &str| view.is_local_column(&table, name);
         let table = self.mark_as_local(&table, is_column, |name| view.is_local_check(&table, name)).await?;
@@ -226,17 +228,42 @@ impl Ddl<'_> {
 }
 
 /// Checks that a future partition or child table has all columns of its parent, with matching definitions.
-pub(crate) fn check_child_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
-    for (_, column) in parent.live_columns() {
+pub(crate) fn check_child_columns(
+    view: &CatalogSnapshot,
+    parent: &TableInfo,
+    table: &TableInfo,
+) -> SqlResult<()> {
+    for (above, column) in parent.live_columns() {
         let name = &column.name;
-        let Some(own) = table.column_position(name).map(|n| &table.columns[n]) else {
+        let Some((n, own)) = table.column_position(name).map(|n| (n, &table.columns[n])) else {
             return Err(mismatch(format!("child table is missing column \"{name}\"")));
         };
         check_child_type(&table.name, own, column.ty)?;
+        let is_not_null = view.passes_on_not_null(parent, above);
         let lacking = match () {
-            () if column.not_null && !own.not_null => "must be marked NOT NULL",
+            () if is_not_null && !own.not_null => "must be marked NOT NULL",
+            () if is_not_null && !view.passes_on_not_null(table, n) => {
+                "must not have a NOT NULL constraint that is NO INHERIT"
+            }
+            () if is_not_null
+                && view.has_valid_not_null(parent, above)
+                && !view.has_valid_not_null(table, n) =>
+            {
+                "must not have a NOT NULL constraint that is NOT VALID"
+            }
+            () if own.generated && !column.generated && view.follows(PostgresVersion::V17) => {
+                "must not be a generated column"
+            }
+            () if own.generated
+                && view.is_virtual_column(parent, above) != view.is_virtual_column(table, n) =>
+            {
+                "is a generated column of a different kind"
+            }
             () if column.generated && !own.generated => "must be a generated column",
-            () if column.generated && own.default != column.default => {
+            () if column.generated
+                && own.default != column.default
+                && !view.follows(PostgresVersion::V17) =>
+            {
                 "has a conflicting generation expression"
             }
             () => continue,

@@ -31,6 +31,31 @@ impl<'a> NewTableParts<'a> {
     }
 }
 
+/// Enforces each inherited CHECK constraint of a new table that another parent or the table itself defines as enforced.
+pub(super) fn merge_enforcement(
+    checks: &mut [(Option<String>, Cow<'_, ast::Expr>)],
+    repeated: &[NamedCheck<'_>],
+    redefined: &[NamedCheck<'_>],
+) -> SqlResult<()> {
+    for (name, inherited) in
+        checks.iter_mut().filter_map(|(name, condition)| Some((name.as_ref()?, condition)))
+    {
+        let has = |all: &[NamedCheck<'_>], is_enforced: bool| {
+            all.iter().any(|(own, condition)| own == name && condition.split_enforcement().1 == is_enforced)
+        };
+        let (condition, is_enforced) = inherited.split_enforcement();
+        if (is_enforced || has(repeated, true)) && has(redefined, false) {
+            let message =
+                format!("NOT ENFORCED constraint \"{name}\" conflicts with an inherited constraint");
+            return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
+        }
+        if !is_enforced && (has(repeated, true) || has(redefined, true)) {
+            *inherited = Cow::Owned(condition.clone());
+        }
+    }
+    Ok(())
+}
+
 impl Ddl<'_> {
     /// Checks that a table that is about to become a partition or child table has all CHECK constraints that
     /// it would inherit from `parent`.
@@ -49,7 +74,8 @@ impl Ddl<'_> {
                     "child table \"{child}\" has different definition for check constraint \"{name}\""
                 ));
             }
-            refuse_weaker(own, check.valid, &format!("child table \"{child}\""))?;
+            let is_enforced = self.view().is_enforced(check.oid);
+            self.refuse_weaker(own, (check.valid, is_enforced), &format!("child table \"{child}\""))?;
         }
         Ok(())
     }
@@ -68,7 +94,11 @@ impl Ddl<'_> {
                 format!("constraint \"{}\" for relation \"{}\" already exists", own.name, table.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
-        refuse_weaker(own, valid, &format!("relation \"{}\"", table.name))?;
+        self.refuse_weaker(
+            own,
+            (valid, condition.split_enforcement().1),
+            &format!("relation \"{}\"", table.name),
+        )?;
         self.notices
             .push(Notice::new(format!("merging constraint \"{}\" with inherited definition", own.name)));
         Ok(())
@@ -94,6 +124,11 @@ impl Ddl<'_> {
                 );
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
+            self.refuse_weaker(
+                own,
+                (true, condition.split_enforcement().1),
+                &format!("relation \"{}\"", table.name),
+            )?;
         }
         for (own, condition) in
             redefined.iter().filter_map(|(name, condition)| Some((stored(name)?, condition)))
@@ -103,6 +138,33 @@ impl Ddl<'_> {
         Ok(())
     }
 
+    /// Returns the condition of a CHECK constraint of `table` for the new table `to`, which inherits or copies it.
+    pub(super) fn copied_condition(
+        &mut self,
+        table: &TableInfo,
+        check: &CheckInfo,
+        to: &str,
+    ) -> SqlResult<ast::Expr> {
+        Ok(renamed_condition(table, check, to)?.with_enforcement(self.view().is_enforced(check.oid)))
+    }
+
+    /// Rejects merging `own` with an inherited constraint that is stronger. `table` names the table in the error.
+    fn refuse_weaker(
+        &mut self,
+        own: &CheckInfo,
+        (is_valid, is_enforced): (bool, bool),
+        table: &str,
+    ) -> SqlResult<()> {
+        let kind = match () {
+            () if own.alone => "non-inherited",
+            () if is_enforced && !self.view().is_enforced(own.oid) => "NOT ENFORCED",
+            () if is_valid && is_enforced && !own.valid => "NOT VALID",
+            () => return Ok(()),
+        };
+        let message = format!("constraint \"{}\" conflicts with {kind} constraint on {table}", own.name);
+        Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message))
+    }
+
     /// Whether `condition` means the same as the condition of the table's constraint `own`.
     fn has_condition(
         &mut self,
@@ -110,25 +172,12 @@ impl Ddl<'_> {
         own: &CheckInfo,
         condition: &ast::Expr,
     ) -> SqlResult<bool> {
-        let new = self.binder()?.bind_check_condition(table, condition)?;
+        let new = self.binder()?.bind_check_condition(table, condition.split_enforcement().0)?;
         Ok(new == self.binder()?.bind_stored_check(table, own)?)
     }
 }
 
-/// Rejects merging `own` with an inherited constraint if `own` is NO INHERIT, or is NOT VALID while the
-/// inherited one is `valid`. `table` names the table in the error.
-fn refuse_weaker(own: &CheckInfo, valid: bool, table: &str) -> SqlResult<()> {
-    let kind = match () {
-        () if own.alone => "non-inherited",
-        () if valid && !own.valid => "NOT VALID",
-        () => return Ok(()),
-    };
-    let message = format!("constraint \"{}\" conflicts with {kind} constraint on {table}", own.name);
-    Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message))
-}
-
-/// Returns the condition of a CHECK constraint of `table` for the new table `to`, which inherits or copies it.
-pub(super) fn copied_condition(table: &TableInfo, check: &CheckInfo, to: &str) -> SqlResult<ast::Expr> {
+fn renamed_condition(table: &TableInfo, check: &CheckInfo, to: &str) -> SqlResult<ast::Expr> {
     let from = table.name.as_str();
     let text = rename(&check.condition, Renaming::Table { from, to })?;
     if from != to

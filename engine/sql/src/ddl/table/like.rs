@@ -125,7 +125,7 @@ impl Ddl<'_> {
         }
         if including.constraints {
             for check in &table.checks {
-                let condition = super::inherited_check::copied_condition(&table, check, name)?;
+                let condition = self.copied_condition(&table, check, name)?;
                 let list = if check.alone { &mut pieces.no_inherit_checks } else { &mut pieces.checks };
                 list.push((Some(check.name.clone()), Cow::Owned(condition)));
                 let comment = comment_on(ObjectAddress::Constraint(check.oid));
@@ -182,7 +182,12 @@ impl Ddl<'_> {
         column: &str,
     ) -> SqlResult<std::sync::Arc<SequenceInfo>> {
         let name = self.free_name(namespace, new, column, "seq");
-        let old = self.sequence_of(table.oid, n);
+        // A partition draws from the sequence of an ancestor.
+        let view = self.view();
+        let parent_of = |own: &&TableInfo| Some(&**view.table(own.partition_of.as_ref()?.parent)?);
+        let old = std::iter::successors(Some(table), parent_of).find_map(|own| {
+            view.identity_sequence(own.oid, own.column_position(&table.columns[n].name)?).cloned()
+        });
         let old = old.ok_or_else(|| SqlError::corrupt("an identity column has no sequence"))?;
         let SequenceInfo { ty, start, increment, min, max, cycle, cache, .. } = *old;
         let new = NewSequence { namespace, name, ty, start, increment, min, max, cycle, cache };

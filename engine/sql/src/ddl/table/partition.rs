@@ -298,7 +298,8 @@ impl Ddl<'_> {
             self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
             table = self.foreign_key_like(parent, key, table).await?;
         }
-        Ok(table)
+        self.share_identity_below(table.oid).await?;
+        Ok(self.view().table(table.oid).cloned().unwrap_or(table))
     }
 
     /// Returns the first leaf partition of `table`, or `table` itself, that has a row satisfying `test`. Rows are passed in the
@@ -359,7 +360,11 @@ impl Ddl<'_> {
             let message = "foreign key constraints are not supported on foreign tables";
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
-        let is_same = |own: &&Arc<ForeignKeyInfo>| (own.timing, own.full) == (key.timing, key.full);
+        let view = self.view();
+        let is_same = |own: &&Arc<ForeignKeyInfo>| {
+            (own.timing, own.full, view.is_enforced(own.oid))
+                == (key.timing, key.full, view.is_enforced(key.oid))
+        };
         let (table, own, is_checked) = match table.inherited_foreign_key(parent, key).filter(is_same).cloned()
         {
             Some(own) if own.valid || !key.valid => (table, own, true),
@@ -424,7 +429,12 @@ impl Ddl<'_> {
             timing: key.timing,
             valid: key.valid,
         };
-        self.db.catalog.add_foreign_key(self.txn, table, new).await
+        let table = self.db.catalog.add_foreign_key(self.txn, table, new).await?;
+        if let Some(own) = table.foreign_keys.last() {
+            let is_enforced = self.view().is_enforced(key.oid);
+            self.db.catalog.set_enforced(self.txn, own.oid, is_enforced).await?;
+        }
+        Ok(table)
     }
 
     /// Executes ALTER TABLE ... ATTACH PARTITION.
@@ -463,7 +473,7 @@ impl Ddl<'_> {
             let message = format!("cannot attach {kind} as partition");
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
-        refuse_other_columns(&parent, &table)?;
+        refuse_other_columns(&self.view(), &parent, &table)?;
         self.require_parent_checks(&parent, &table)?;
         self.refuse_duplicate_triggers(&parent, &table)?;
         self.refuse_transitions(&table, ("a partition", "on partitions"))?;
@@ -506,7 +516,11 @@ pub(crate) fn refuse_partition_key_column(table: &TableInfo, n: usize, verb: &st
     }
 }
 
-fn refuse_other_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
+fn refuse_other_columns(
+    view: &sextant_catalog::CatalogSnapshot,
+    parent: &TableInfo,
+    table: &TableInfo,
+) -> SqlResult<()> {
     let refused = |message: String| SqlError::new(sqlstate::DATATYPE_MISMATCH, message);
     for (_, column) in table.live_columns() {
         if parent.column_position(&column.name).is_none() {
@@ -519,5 +533,5 @@ fn refuse_other_columns(parent: &TableInfo, table: &TableInfo) -> SqlResult<()> 
             );
         }
     }
-    check_child_columns(parent, table)
+    check_child_columns(view, parent, table)
 }

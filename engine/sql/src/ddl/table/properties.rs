@@ -23,6 +23,12 @@ impl Ddl<'_> {
     /// Sets the properties of a new table: those that it inherits, copies with LIKE or specifies.
     pub(crate) async fn init_properties(&mut self, table: &TableInfo, create: &CreateTable) -> SqlResult<()> {
         if create.persistence == Persistence::Unlogged {
+            if table.partitioning.is_some() && self.view().follows(sextant_values::PostgresVersion::V18) {
+                return Err(SqlError::new(
+                    sqlstate::FEATURE_NOT_SUPPORTED,
+                    "partitioned tables cannot be unlogged",
+                ));
+            }
             self.mark_unlogged(table.oid, true).await?;
         }
         for parent in self.view().parents_of(table) {
@@ -33,14 +39,13 @@ impl Ddl<'_> {
         for element in &create.elements {
             match element {
                 TableElement::Column(column) => {
-                    if let (Some(method), Some(n)) =
-                        (&column.compression, table.column_position(&column.name))
-                    {
-                        self.set_compression(table, n, method).await?;
+                    if let Some(n) = table.column_position(&column.name) {
+                        self.init_column_properties(table, n, column.storage_and_compression()).await?;
                     }
                 }
                 TableElement::Like(like) => {
                     let Some(Relation::Table(source)) = self.find(&like.table)? else { continue };
+                    self.copy_not_null_names(&source, table).await?;
                     for (property, keyword) in OF_VALUES {
                         let applies = |name: &str| {
                             name.eq_ignore_ascii_case(keyword) || name.eq_ignore_ascii_case("all")
@@ -167,7 +172,30 @@ impl Ddl<'_> {
         column: &str,
         storage: &str,
     ) -> SqlResult<()> {
+        let (table, n) = self.lock_column(name, column).await?;
+        self.set_storage_of(&table, n, storage).await
+    }
+
+    /// Applies the clauses STORAGE and COMPRESSION of the new zero-based column `n`.
+    pub(crate) async fn init_column_properties(
+        &mut self,
+        table: &TableInfo,
+        n: usize,
+        (storage, compression): (Option<&str>, Option<&str>),
+    ) -> SqlResult<()> {
+        if let Some(storage) = storage {
+            self.set_storage_of(table, n, storage).await?;
+        }
+        match compression {
+            Some(method) => self.set_compression(table, n, method).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn set_storage_of(&mut self, table: &TableInfo, n: usize, storage: &str) -> SqlResult<()> {
+        let default = rows::toast_strategy(table.columns[n].ty);
         let letter = match storage.to_ascii_lowercase().as_str() {
+            "default" => default,
             "plain" => "p",
             "external" => "e",
             "extended" => "x",
@@ -179,8 +207,6 @@ impl Ddl<'_> {
                 ));
             }
         };
-        let (table, n) = self.lock_column(name, column).await?;
-        let default = rows::toast_strategy(table.columns[n].ty);
         if default == "p" && letter != "p" {
             let message =
                 format!("column data type {} can only have storage PLAIN", table.columns[n].type_name());

@@ -156,7 +156,10 @@ pub(super) async fn check_new_row(
     changed: &TableInfo,
     rules: &RowConstraints,
 ) -> SqlResult<()> {
-    if let Some((n, _)) = changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null()) {
+    let is_required = |n: usize| cx.db.catalog.snapshot_for(Some(cx.txn)).stores_no_null(changed, n);
+    if let Some((n, _)) =
+        changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null() && is_required(*n))
+    {
         return Err(contains_nulls_error(changed, n));
     }
     for check in &rules.checks {

@@ -81,7 +81,24 @@ impl Ddl<'_> {
             let check = self.new_check(&name, &domain, given, condition, true)?;
             domain = domain.with_checks(domain.checks.iter().cloned().chain([check]).collect());
         }
-        self.db.catalog.create_domain(self.txn, (namespace, name), domain).await
+        self.db.catalog.create_domain(self.txn, (namespace, name.clone()), domain).await?;
+        let not_null = create.constraints.iter().find(|constraint| constraint.kind == Kind::NotNull);
+        match (
+            not_null.and_then(|own| own.name.as_deref()),
+            self.view().find_type(namespace, &name).map(|info| info.oid),
+        ) {
+            (Some(given), Some(oid)) if self.view().follows(sextant_values::PostgresVersion::V17) => {
+                self.db.catalog.name_domain_not_null(self.txn, oid, Some(given)).await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether `name` is that of a domain's NOT NULL constraint.
+    fn is_domain_not_null(&mut self, info: &TypeInfo, name: &str) -> bool {
+        let view = self.view();
+        view.domain_not_null(info).is_some_and(|own| own.name == name)
+            && (view.follows(sextant_values::PostgresVersion::V17) || view.has_not_null_record(info.oid, 0))
     }
 
     fn domain_default(&mut self, name: &str, domain: &DomainInfo, value: &Tree) -> SqlResult<String> {
@@ -141,6 +158,9 @@ impl Ddl<'_> {
         to: &str,
     ) -> SqlResult<()> {
         let (info, mut changed) = self.lock_domain(name, TableLock::ShareUpdateExclusive).await?;
+        if self.is_domain_not_null(&info, from) && changed.checks.iter().all(|check| check.name != to) {
+            return self.db.catalog.name_domain_not_null(self.txn, info.oid, Some(to)).await;
+        }
         rename_check(&info, &mut changed, from, to)?;
         self.change_domain(&info, changed).await
     }
@@ -165,7 +185,20 @@ impl Ddl<'_> {
                 changed.not_null = true;
                 self.validate_domain_values(&info, None).await?;
             }
-            DomainChange::DropNotNull => changed.not_null = false,
+            DomainChange::AddConstraint(constraint) if let Some(own) = constraint.as_not_null() => {
+                if !std::mem::replace(&mut changed.not_null, true) {
+                    self.validate_domain_values(&info, None).await?;
+                    self.db.catalog.name_domain_not_null(self.txn, info.oid, own.name).await?;
+                }
+            }
+            DomainChange::DropNotNull => {
+                changed.not_null = false;
+                self.db.catalog.name_domain_not_null(self.txn, info.oid, None).await?;
+            }
+            DomainChange::DropConstraint { name, .. } if self.is_domain_not_null(&info, name) => {
+                changed.not_null = false;
+                self.db.catalog.name_domain_not_null(self.txn, info.oid, None).await?;
+            }
             DomainChange::AddConstraint(constraint) => {
                 let TableConstraintKind::Check { condition, .. } = &constraint.kind else {
                     return Err(SqlError::syntax("only CHECK constraints are possible for domains"));

@@ -84,7 +84,3 @@ select count(*), sum(grams) from pantry;
 
 create view labelled as select jar, label from pantry;
 --> CREATE VIEW
-
-merge into labelled using delivery on for_jar = jar when matched then delete;
---! 0A000 cannot execute MERGE on relation "labelled"
---. DETAIL: This operation is not supported for views.

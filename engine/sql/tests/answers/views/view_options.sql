@@ -207,10 +207,6 @@ select * from (select a from base where a > 0) s where a = 1 for share;
 select * from counts for update;
 --! 42P01 relation "counts" does not exist
 
-merge into rw1 using seen on seen.a = rw1.a when matched then delete;
---! 0A000 cannot execute MERGE on relation "rw1"
---. DETAIL: This operation is not supported for views.
-
 -- A view's column has a default of its own, which INSERT gives instead of the table's.
 -- Also run with partitions.
 create table shelf (a int primary key, b text default 'of the table', c int default 5);

@@ -92,6 +92,9 @@ impl IntervalFields {
 
     /// Applies the modifier to a value: truncates the smaller fields and rounds fractional seconds.
     pub(crate) fn fit(self, of: Interval) -> Interval {
+        if of.infinite_sign().is_some() {
+            return of;
+        }
         let cut = |micros: i64, unit: i64| micros / unit * unit;
         let mut kept = of;
         if self.mask != ALL_FIELDS {

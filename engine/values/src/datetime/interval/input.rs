@@ -19,6 +19,9 @@ type Read<T> = Result<T, Fault>;
 pub(crate) fn parse_interval(text: &str, ty: SqlType, style: IntervalStyle) -> SqlResult<Interval> {
     let fields = IntervalFields::of(ty);
     let lower = token::attach_signs(&text.trim().to_ascii_lowercase());
+    if let "infinity" | "+infinity" | "-infinity" = lower.as_str() {
+        return Ok(Interval::infinite(!lower.starts_with('-')));
+    }
     let read = match token::tokens(&lower) {
         Some(tokens) => Sum::read(&tokens, fields, style == IntervalStyle::SqlStandard),
         None => Err(Fault::Syntax),

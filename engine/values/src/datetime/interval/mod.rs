@@ -46,6 +46,33 @@ fn whole(f: f64) -> SqlResult<i32> {
 }
 
 impl Interval {
+    /// The intervals `infinity` and `-infinity`. As in PostgreSQL, they are the extremes of all fields, so they need no rule for sorting.
+    pub(crate) const INFINITY: Interval = Interval { months: i32::MAX, days: i32::MAX, micros: i64::MAX };
+    pub(crate) const MINUS_INFINITY: Interval =
+        Interval { months: i32::MIN, days: i32::MIN, micros: i64::MIN };
+
+    pub(crate) fn infinite(is_positive: bool) -> Interval {
+        if is_positive { Interval::INFINITY } else { Interval::MINUS_INFINITY }
+    }
+
+    /// Returns whether an infinite interval is positive, or `None` for a finite one.
+    #[inline]
+    #[must_use]
+    pub fn infinite_sign(self) -> Option<bool> {
+        (self == Interval::infinite(self.months > 0)).then_some(self.months > 0)
+    }
+
+    /// Fails if the result of finite operands has reached the fields of an infinite interval.
+    pub(crate) fn finite(self) -> SqlResult<Interval> {
+        if self.infinite_sign().is_some() { Err(out_of_range()) } else { Ok(self) }
+    }
+
+    /// Returns the sum of two values of which at least one is infinite, given their signs as [`Interval::infinite_sign`] returns them.
+    pub(crate) fn infinite_sum(a: Option<bool>, b: Option<bool>) -> Option<SqlResult<Interval>> {
+        let sign = a.or(b)?;
+        Some(if b == Some(!sign) { Err(out_of_range()) } else { Ok(Interval::infinite(sign)) })
+    }
+
     /// Creates an interval that has only a time part, in microseconds.
     #[must_use]
     pub const fn from_micros(micros: i64) -> Interval {
@@ -73,15 +100,17 @@ impl Interval {
             let (months, days) = (ints(self.months, other.months)?, ints(self.days, other.days)?);
             Some(Interval { months, days, micros: longs(self.micros, other.micros)? })
         };
-        of().ok_or_else(out_of_range)
+        of().ok_or_else(out_of_range)?.finite()
     }
 
     pub(crate) fn add(self, other: Interval) -> SqlResult<Interval> {
-        self.zip(other, i32::checked_add, i64::checked_add)
+        Interval::infinite_sum(self.infinite_sign(), other.infinite_sign())
+            .unwrap_or_else(|| self.zip(other, i32::checked_add, i64::checked_add))
     }
 
     pub(crate) fn sub(self, other: Interval) -> SqlResult<Interval> {
-        self.zip(other, i32::checked_sub, i64::checked_sub)
+        Interval::infinite_sum(self.infinite_sign(), other.infinite_sign().map(|sign| !sign))
+            .unwrap_or_else(|| self.zip(other, i32::checked_sub, i64::checked_sub))
     }
 
     pub(crate) fn neg(self) -> SqlResult<Interval> {
@@ -91,6 +120,23 @@ impl Interval {
     /// Scales each field with `by`. A fractional month carries into days, and a fractional day into the time part.
     pub(crate) fn scaled(self, by: impl Fn(f64) -> f64) -> SqlResult<Interval> {
         const SECONDS_PER_DAY: f64 = 86_400.0;
+        let length = match self.infinite_sign() {
+            Some(is_positive) => {
+                if is_positive {
+                    f64::INFINITY
+                } else {
+                    f64::NEG_INFINITY
+                }
+            }
+            None => self.total_micros().signum() as f64,
+        };
+        if length.is_infinite() || by(0.0).is_nan() {
+            return if by(length).is_nan() {
+                Err(out_of_range())
+            } else {
+                Ok(Interval::infinite(by(length) > 0.0))
+            };
+        }
         let (months, days) = (by(f64::from(self.months)), by(f64::from(self.days)));
         let (whole_months, mut whole_days) = (whole(months)?, whole(days)?);
         let rest_days = to_micros((months - f64::from(whole_months)) * f64::from(DAYS_PER_MONTH));
@@ -111,6 +157,9 @@ impl Interval {
 
     /// Implements `justify_hours`: converts each 24 hours into a day.
     pub(crate) fn justify_hours(self) -> SqlResult<Interval> {
+        if self.infinite_sign().is_some() {
+            return Ok(self);
+        }
         let (more, mut micros) = (self.micros / USECS_PER_DAY, self.micros % USECS_PER_DAY);
         let mut days = i64::from(self.days) + more;
         if days > 0 && micros < 0 {
@@ -124,6 +173,9 @@ impl Interval {
 
     /// Implements `justify_days`: converts each 30 days into a month.
     pub(crate) fn justify_days(self) -> SqlResult<Interval> {
+        if self.infinite_sign().is_some() {
+            return Ok(self);
+        }
         let mut months = i64::from(self.months) + i64::from(self.days / DAYS_PER_MONTH);
         let mut days = self.days % DAYS_PER_MONTH;
         if months > 0 && days < 0 {
@@ -137,6 +189,9 @@ impl Interval {
 
     /// Implements `justify_interval`: justifies hours and days so that all fields have the same sign.
     pub(crate) fn justify(self) -> SqlResult<Interval> {
+        if self.infinite_sign().is_some() {
+            return Ok(self);
+        }
         let span = self.total_micros();
         let per_month = i128::from(USECS_PER_DAY) * i128::from(DAYS_PER_MONTH);
         // All fields derive from one total, so they share its sign.

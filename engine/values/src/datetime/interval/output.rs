@@ -54,6 +54,9 @@ impl Parts {
 
 /// Appends an interval in the given `IntervalStyle`.
 pub(crate) fn write_interval(interval: Interval, style: IntervalStyle, out: &mut String) {
+    if let Some(is_positive) = interval.infinite_sign() {
+        return out.push_str(if is_positive { "infinity" } else { "-infinity" });
+    }
     let parts = Parts::of(interval);
     match style {
         IntervalStyle::Postgres => plain(&parts, out),
