@@ -42,3 +42,21 @@ unpack_source() {
     mv "$apt/unpacked" "$target"
     rm -rf "$apt"
 }
+
+# install_postgres VERSION: prints the folder of that PostgreSQL's programs. Debian 12 has only version 15, so the others come from
+# conda-forge, unless $PG18_BIN names a folder. Under root, a server runs as the user postgres, so the folder is outside the checkout.
+install_postgres() {
+    local prefix=${TMPDIR:-/tmp}/sextant-postgres-$1-$UID
+    if [ "$1" = 15 ]; then
+        echo "${POSTGRES_BIN:-/usr/lib/postgresql/15/bin}"
+    elif [[ $1 = 18 && -n ${PG18_BIN:-} ]]; then
+        echo "$PG18_BIN"
+    elif [[ -O $prefix && -x $prefix/bin/postgres ]] || {
+        [ ! -e "$prefix" ] && micromamba create --quiet --yes --prefix "$prefix" --channel conda-forge "postgresql=$1" >&2
+    }; then
+        echo "$prefix/bin"
+    else
+        echo "SKIPPED: cannot install PostgreSQL $1 into $prefix with micromamba" >&2
+        return 1
+    fi
+}

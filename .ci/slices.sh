@@ -3,6 +3,8 @@
 # .ci/long defines $target and `slice`, and calls the functions by name.
 # shellcheck disable=SC2154,SC2317
 
+# shellcheck source=.ci/debian.sh
+. .ci/debian.sh
 last_release=$(cat .ci/last-release)
 sextant=$target/release/sextant fire=$target/release/sextant-fire simulator=$target/release/sextant-sim
 
@@ -74,6 +76,13 @@ with() {
     "${@:2}"
 }
 
+# Runs a command whose tests use PostgreSQL 18. They print SKIPPED if it cannot be installed.
+with_postgres_18() {
+    local folder
+    if folder=$(install_postgres 18); then export PG18_BIN=$folder; fi
+    "$@"
+}
+
 # Installs pg_cron from Debian and PostgreSQL 18 from conda-forge. The tests of a source that is still missing print SKIPPED.
 migrations() {
     local sudo=()
@@ -84,15 +93,7 @@ migrations() {
     }; then
         echo "long: cannot install pg_cron" >&2
     fi
-    if [ -z "${PG18_BIN:-}" ] && command -v micromamba > /dev/null; then
-        # Under root, the server runs as the user postgres, who may be unable to reach the target directory.
-        postgres_18=$(mktemp -d)
-        trap 'rm -rf "$postgres_18"' EXIT
-        chmod 755 "$postgres_18"
-        micromamba create --quiet --yes --prefix "$postgres_18/env" --channel conda-forge postgresql=18
-        export PG18_BIN=$postgres_18/env/bin
-    fi
-    RUST_TEST_NOCAPTURE=1 tests --test migration -- "$@"
+    RUST_TEST_NOCAPTURE=1 with_postgres_18 tests --test migration -- "$@"
 }
 
 # Checks the generator itself on PostgreSQL first. Releases before 15.20 have leaks that it finds.
@@ -162,7 +163,7 @@ done
 for suite in isolation plpgsql contrib; do
     slice "postgres-suites-$suite" release .ci/postgres-suites "$sextant" "$suite"
 done
-for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine activerecord pgadmin; do
+for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine activerecord pgadmin {programs,regression}{15,18}; do
     slice "tools-$tool" release .ci/tools "$sextant" "$tool"
 done
 slice word-lists release .ci/word-lists "$sextant"
@@ -228,7 +229,8 @@ for n in 1 2; do
     slice "routines-$n" tests with "SEXTANT_ROUTINE_SEEDS=$((2500 * n - 2492))..$((2500 * n + 8))" tests --test answers -- generated_routines
 done
 slice tenants tests tenants
-slice dumps tests tests --test answers -- ::dumped
+slice calls tests with_postgres_18 tests --test answers -- generated_calls
+slice dumps tests with_postgres_18 tests --test answers -- ::dumped
 for condition in tiny_cache old_snapshot policy restart; do
     slice "crossing-$condition" tests tests --test answers -- "crossing::$condition"
 done
@@ -237,10 +239,12 @@ for condition in replica pool branch switchover pairs; do
         slice "crossing-$condition-$n" tests with "SEXTANT_CROSSING_PART=$n/3" tests --test answers -- "crossing::$condition"
     done
 done
-slice answers tests tests --test answers -- --skip ::dumped --skip crossing:: --skip generated_routines --skip generated_tenants
+slice answers tests tests --test answers -- --skip ::dumped --skip crossing:: --skip generated_routines --skip generated_tenants \
+    --skip generated_calls
 for n in 1 2 3 4; do
     slice "migrations-$n" tests with "SEXTANT_MIGRATION_SEEDS=$((25 * n - 25))..$((25 * n))" migrations seeded::
 done
+slice migrations-18 tests with SEXTANT_POSTGRES_VERSION=18 with SEXTANT_MIGRATION_SEEDS=0..10 migrations seeded::
 slice migrations-cases tests migrations --skip seeded::
 for n in 1 2 3; do
     slice "benchmarks-$n" tests shard "$n" 3 it bench::

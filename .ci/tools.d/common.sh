@@ -6,12 +6,12 @@ shopt -s inherit_errexit
 root=${root:?run this file through .ci/tools} folder=${folder:?} program=${program?}
 # shellcheck source=.ci/debian.sh
 . "$root/.ci/debian.sh"
-tool=$(basename "$0" .sh)
+tool=${tool:?} version=${SEXTANT_POSTGRES_VERSION:?}
 export LC_ALL=C.UTF-8 TZ=UTC PGHOST=127.0.0.1 PGPORT=${SEXTANT_BASE_PORT:-24800}
 export PGUSER=postgres PGDATABASE=postgres
 # The ports of the PostgreSQL server that a tool compares with, and of the tool's own server.
 export reference_port=$((PGPORT + 98)) tool_port=$((PGPORT + 99))
-postgres=${POSTGRES_BIN:-/usr/lib/postgresql/15/bin}
+postgres=$(install_postgres "$version")
 PATH=$postgres:$PATH
 
 sql() { psql -XqAt -v ON_ERROR_STOP=1 "$@"; }
@@ -60,7 +60,7 @@ create_ferries() {
 }
 
 # PostgreSQL refuses to run as root.
-unprivileged() { if [ "$(id -u)" -eq 0 ]; then (cd / && runuser -u postgres -- "$@"); else "$@"; fi; }
+unprivileged() { if [ "$(id -u)" -eq 0 ]; then (cd / && runuser -u postgres -- env "PATH=$PATH" "$@"); else "$@"; fi; }
 
 # Starts PostgreSQL on port $1.
 start_postgres() {
