@@ -90,7 +90,7 @@ async fn create_values(client: &Client, bytes: usize) {
 async fn calls(client: &Client) -> BTreeSet<(BTreeSet<&'static str>, String)> {
     let signatures = "
         SELECT format('%I(', proname), ', ', ')', ARRAY(SELECT unnest(proargtypes::oid[])::regtype::text) FROM pg_proc p
-        WHERE prokind <> 'w' AND NOT EXISTS (SELECT FROM pg_operator WHERE oprcode::oid = p.oid)
+        WHERE prokind <> 'w' AND proname <> 'pg_terminate_backend' AND NOT EXISTS (SELECT FROM pg_operator WHERE oprcode::oid = p.oid)
         UNION SELECT CASE oprleft WHEN 0 THEN oprname || ' ' ELSE '' END, ' ' || oprname || ' ', '',
             array_remove(ARRAY[oprleft, oprright], 0)::regtype[]::text[] FROM pg_operator
         UNION SELECT '', '', '::' || casttarget::regtype, ARRAY[castsource::regtype::text] FROM pg_cast

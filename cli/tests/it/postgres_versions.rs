@@ -32,7 +32,7 @@ async fn a_volume_is_raised_only_if_its_dump_can_be_restored() {
     let refusal =
         cluster.sextant(&["volume", "set-version", "18"]).expect_err("two objects stand in the way");
     assert!(
-        refusal.contains("column a of child allows NULL") && refusal.contains("view writes"),
+        refusal.contains("public.child allows NULL") && refusal.contains("view public.writes"),
         "{refusal}"
     );
     check(&client, &[(VERSION, "15|15")]).await;

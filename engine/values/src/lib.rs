@@ -50,7 +50,7 @@
 //! | algorithms without `Datum` | `cipher`, `collation`, `crypt`, `float_output`, `money`, `network`, `numeric`, `order_key` |
 //! | | `tid`, `unaccent`, `uuid` |
 //! | strings | `string` |
-//! | helpers | `ascii_digits`, `growth`, `key_bytes`, `limit_errors`, `oid_ranges`, `stored` |
+//! | helpers | `ascii_digits`, `growth`, `key_bytes`, `limit_errors`, `number_syntax`, `oid_ranges`, `postgres_version`, `stored` |
 //! | errors | `error`, `sqlstate` |
 //!
 //! The modules of the values layer import each other, because `Datum` holds the values of all types, and arrays, records, ranges

@@ -456,7 +456,7 @@ fn parse_bytea(text: &str) -> SqlResult<Vec<u8>> {
     if let Some(hex) = text.strip_prefix("\\x") {
         return parse_hex(hex);
     }
-    let bad = || SqlError::invalid_text("bytea", text);
+    let bad = || SqlError::new("22P02", "invalid input syntax for type bytea");
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
     while let Some((&b, tail)) = rest.split_first() {

@@ -1,26 +1,26 @@
 select * from (select 1)
---! 42601 at 14: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> SELECT * FROM (SELECT 1)
 
 select * from (values (1))
---! 42601 at 14: VALUES in FROM must have an alias (For example, FROM (VALUES ...) [AS] foo.)
+--> SELECT * FROM (VALUES (1))
 
 select * from (values (1) union select 2)
---! 42601 at 14: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> SELECT * FROM (VALUES (1) UNION SELECT 2)
 
 select * from (select 1) union select 2
---! 42601 at 14: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> SELECT * FROM (SELECT 1) UNION SELECT 2
 
 select * from (select 1) 5
---! 42601 at 14: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--! 42601 at 25: syntax error at or near "5"
 
 select * from ((select 1))
---! 42601 at 14: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> SELECT * FROM (SELECT 1)
 
 select * from ((select 1) x)
 --! 42601 at 27: syntax error at or near ")"
 
 select * from ((select 1) join x on true)
---! 42601 at 15: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> SELECT * FROM (SELECT 1) JOIN x ON true
 
 select * from ((select 1) x join y on true) z
 --> SELECT * FROM ((SELECT 1) AS x JOIN y ON true) AS z
@@ -62,7 +62,7 @@ select * from lateral a
 --! 42601 at 23: syntax error at end of input
 
 select * from lateral (select 1)
---! 42601 at 22: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> SELECT * FROM LATERAL (SELECT 1)
 
 select * from lateral f(1) x, lateral (select 1) y, lateral rows from (f(1)), lateral xmltable('/r' passing x columns a int)
 --> SELECT * FROM LATERAL f(1) AS x, LATERAL (SELECT 1) AS y, LATERAL ROWS FROM(f(1)), LATERAL XMLTABLE('/r' PASSING x COLUMNS a integer)

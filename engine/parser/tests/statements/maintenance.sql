@@ -128,4 +128,4 @@ REINDEX SYSTEM d
 --> REINDEX SYSTEM d
 
 REINDEX DATABASE
---! 42601 at 16: syntax error at end of input
+--> REINDEX DATABASE

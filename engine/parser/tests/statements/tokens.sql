@@ -80,7 +80,7 @@ select 123abc
 --! 42601 at 7: trailing junk after numeric literal at or near "123abc"
 
 select 0x1F
---! 42601 at 7: trailing junk after numeric literal at or near "0x1F"
+--> SELECT 31
 
 select 1.5e+
 --! 42601 at 7: trailing junk after numeric literal at or near "1.5e+"

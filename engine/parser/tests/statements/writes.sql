@@ -134,7 +134,7 @@ merge into x using (select 1) b on a=b when not matched then delete
 --! 42601 at 61: syntax error at or near "delete"
 
 merge into x using (select 1) on a=b when not matched then do nothing
---! 42601 at 19: subquery in FROM must have an alias (For example, FROM (SELECT ...) [AS] foo.)
+--> MERGE INTO x USING (SELECT 1) ON a = b WHEN NOT MATCHED THEN DO NOTHING
 
 merge into x using a join b on true on a=b when matched then delete
 --> MERGE INTO x USING a JOIN b ON true ON a = b WHEN MATCHED THEN DELETE

@@ -210,7 +210,7 @@ impl Binder<'_> {
         for (value, name) in call.passing.iter().rev() {
             let value = self.expr(value, scope)?;
             if value.ty.category() == TypeCategory::DateTime {
-                let name = format!("{}{name}", sextant_values::functions::DATETIME_VARIABLE);
+                let name = sextant_values::JsonPath::datetime_variable(name);
                 members.extend([TypedExpr::text_constant(&name), value]);
                 continue;
             }

@@ -298,7 +298,11 @@ fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
         Statement::Listen(channel) => Kind::Listen(channel.clone()),
         Statement::Unlisten(channel) => Kind::Unlisten(channel.clone().unwrap_or_else(|| "*".to_owned())),
         Statement::Checkpoint => Kind::Checkpoint,
-        Statement::Load(name) if name.trim_start_matches("$libdir/") == "auto_explain" => Kind::Load,
+        Statement::Load(name)
+            if matches!(name.trim_start_matches("$libdir/"), "auto_explain" | "plpgsql") =>
+        {
+            Kind::Load
+        }
         Statement::Notify(notify) => Kind::Notify {
             channel: notify.channel.clone(),
             payload: notify.payload.clone().unwrap_or_default(),

@@ -153,6 +153,3 @@ pub use self::SetReturningFunction as RowsFunction;
 pub use self::all_set_returning as all_rows;
 #[deprecated(since = "0.3.0", note = "renamed to `is_extension_function`")]
 pub use self::is_extension_function as is_of_extension;
-
-/// The prefix of the name of a jsonpath variable whose string stands for a date or time, for which JSON has no type.
-pub const DATETIME_VARIABLE: char = '\u{1}';

@@ -6,7 +6,6 @@ use smallvec::{SmallVec, smallvec};
 use super::arithmetic::Operand;
 use super::method::DateTimeItem;
 use super::{Accessor, Expr, JsonPath, Method};
-use crate::functions::DATETIME_VARIABLE;
 use crate::json::{Json, Jsonb, Node, Number};
 use crate::{FormatContext, Numeric, SqlError, SqlResult};
 
@@ -252,7 +251,7 @@ impl<'a> PathEvaluation<'a> {
             Expr::Variable(name) => match self.variables {
                 Json::Object(members)
                     if members.get(name).is_none()
-                        && let Some(passed) = members.get(&format!("{DATETIME_VARIABLE}{name}")) =>
+                        && let Some(passed) = members.get(&super::JsonPath::datetime_variable(name)) =>
                 {
                     match passed {
                         Json::String(text) => {

@@ -36,6 +36,12 @@ pub struct JsonPath {
 }
 
 impl JsonPath {
+    /// Returns the key under which a variable's string stands for a date or time, for which JSON has no type.
+    #[must_use]
+    pub fn datetime_variable(name: &str) -> String {
+        format!("\u{1}{name}")
+    }
+
     /// Whether the path calls `.datetime()` or a related method, whose results may depend on the time zone.
     pub fn uses_datetime(&self) -> bool {
         let is_datetime = |accessor: &Accessor| match accessor {

@@ -123,7 +123,7 @@ fn dates_are_read_by_their_pattern() {
         ("Friday 1-January-199X", "DY DD MON YYYY", sqlstate::INVALID_DATETIME),
         ("2016-13-10", "YYYY-MM-DD", sqlstate::DATETIME_OVERFLOW),
         ("2016-02-30", "YYYY-MM-DD", sqlstate::DATETIME_OVERFLOW),
-        ("x", "TZ", sqlstate::FEATURE_NOT_SUPPORTED),
+        ("x", "TZ", sqlstate::INVALID_DATETIME),
     ] {
         assert_eq!(
             parse_date_with_template(text, pattern).unwrap_err().sqlstate,

@@ -227,7 +227,12 @@ fn canonical(bound: Bound, includes: bool) -> SqlResult<Bound> {
         Some(Datum::Int8(n)) => {
             Datum::Int8(n.checked_add(1).ok_or_else(|| SqlError::out_of_range("bigint"))?)
         }
-        Some(Datum::Date(d)) if !matches!(*d, i32::MIN | i32::MAX) => Datum::Date(d + 1),
+        Some(Datum::Date(d)) if !matches!(*d, i32::MIN | i32::MAX) => {
+            if Some(*d) == crate::make_date(5_874_897, 12, 31) {
+                return Err(SqlError::new(crate::sqlstate::DATETIME_OVERFLOW, "date out of range"));
+            }
+            Datum::Date(d + 1)
+        }
         _ => return Ok(bound),
     };
     Ok(Bound { value: Some(next), inclusive: includes, ..bound })

@@ -12,12 +12,14 @@ use crate::render::{Clause, Joined, ListClause, Name, NameClause, Names, NamesCl
 
 impl Display for ColumnDefinition {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        let (storage, compression) = self.storage_and_compression();
         write!(
             f,
-            "{}{}{}",
+            "{}{}{}{}",
             Name(&self.name),
             Clause(" ", &self.ty),
-            NameClause(" COMPRESSION ", &self.compression)
+            NameClause(" STORAGE ", &storage.map(str::to_owned)),
+            NameClause(" COMPRESSION ", &compression.map(str::to_owned))
         )?;
         let foreign: Vec<Foreign<'_>> = self.foreign_options.iter().map(Foreign).collect();
         write!(f, "{}{}", ListClause(" OPTIONS ", &foreign), Clause(" COLLATE ", &self.collation))?;

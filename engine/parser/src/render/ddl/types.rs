@@ -89,6 +89,9 @@ impl Display for AlterDomain {
             DomainChange::DropDefault => f.write_str("DROP DEFAULT"),
             DomainChange::SetNotNull => f.write_str("SET NOT NULL"),
             DomainChange::DropNotNull => f.write_str("DROP NOT NULL"),
+            DomainChange::AddConstraint(constraint) if constraint.as_not_null().is_some() => {
+                write!(f, "ADD{} NOT NULL", crate::render::NameClause(" CONSTRAINT ", &constraint.name))
+            }
             DomainChange::AddConstraint(constraint) => write!(f, "ADD {constraint}"),
             DomainChange::DropConstraint { if_exists, name, cascade } => {
                 let exists = when(*if_exists, "IF EXISTS ");

@@ -26,8 +26,14 @@ impl Ddl<'_> {
         }
         let is_divided = table.partitioning.is_some();
         let has_not_null_rows = self.view().follows(PostgresVersion::V18);
+        let is_17_or_later = self.view().follows(PostgresVersion::V17);
         let message = match action {
-            _ if action.as_set_expression().is_some() => {
+            Action::AddIdentity { .. } | Action::SetIdentity { .. } | Action::DropIdentity { .. }
+                if is_divided && is_17_or_later =>
+            {
+                "cannot change identity column of only the partitioned table"
+            }
+            _ if action.as_set_expression().is_some() && !is_17_or_later => {
                 return Err(SqlError::unsupported(
                     "SET EXPRESSION with ONLY on a table that has child tables",
                 ));
@@ -123,7 +129,8 @@ impl Ddl<'_> {
         let view = self.view();
         match action {
             _ if let Some((column, _)) = action.as_set_expression()
-                && view.is_inherited_column(&table, column) =>
+                && view.is_inherited_column(&table, column)
+                && !view.follows(PostgresVersion::V17) =>
             {
                 Err(SqlError::unsupported("SET EXPRESSION on an inherited column")
                     .hint("Change the parent table's column."))

@@ -206,13 +206,12 @@ impl Ddl<'_> {
     fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let name = &table.columns[n].name;
         self.refuse_column_in_use(table.oid, n, name)?;
-        let rules = self.binder()?.bind_row_constraints(table)?;
-        for (generated, value) in &rules.generated_columns {
+        for (_, generated) in table.live_columns().filter(|(_, column)| column.generated) {
             let mut columns = Vec::new();
-            value.collect_columns(&mut columns);
+            self.binder()?.bind_stored_generation_expr(table, generated)?.collect_columns(&mut columns);
             if columns.contains(&n) {
                 let message = "cannot alter type of a column used by a generated column";
-                let other = &table.columns[*generated].name;
+                let other = &generated.name;
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                     .detail(format!("Column \"{name}\" is used by generated column \"{other}\".")));
             }

@@ -169,7 +169,9 @@ fn columns_set(table: &TableInfo, of_key: &[usize], action: &ForeignKeyAction) -
     };
     let set = columns_of(table, names)?;
     match names.iter().zip(&set).find(|(_, n)| !of_key.contains(n)) {
-        None => Ok(set),
+        None => {
+            Ok(set.iter().enumerate().filter(|(at, n)| !set[..*at].contains(n)).map(|(_, n)| *n).collect())
+        }
         Some((name, _)) => {
             let message =
                 format!("column \"{name}\" referenced in ON DELETE SET action must be part of foreign key");

@@ -26,6 +26,10 @@ impl Ddl<'_> {
         let (table, n) = self.lock_column(name, column).await?;
         let info = &table.columns[n];
         check_identity_type(info.ty)?;
+        if table.partition_of.is_some() && self.view().follows(PostgresVersion::V17) {
+            let message = "cannot add identity to a column of a partition";
+            return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+        }
         match () {
             () if !self.view().has_valid_not_null(&table, n) => {
                 return Err(refused(&table, n, "must be declared NOT NULL before identity can be added"));

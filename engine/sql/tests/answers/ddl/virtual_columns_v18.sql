@@ -98,7 +98,6 @@ insert into boxes values (5, null);
 merge into boxes using (values (6)) v (wanted) on area = wanted when matched then update set side = 4 returning area;
 --> 8
 
--- Also run with partitions.
 create table prices (net int, gross int generated always as (net * 2), label text generated always as (coalesce(net::text, 'none')));
 --> CREATE TABLE
 
@@ -125,3 +124,25 @@ update prices set net = 2;
 
 delete from prices returning old.label, new.label;
 --> 2|-
+
+drop trigger changed on prices;
+--> DROP TRIGGER
+
+drop trigger watched on prices;
+--> DROP TRIGGER
+
+alter table prices alter net type text;
+--! 0A000 cannot alter type of a column used by a generated column
+--. DETAIL: Column "net" is used by generated column "gross".
+
+alter table prices add copied int;
+--> ALTER TABLE
+
+insert into prices values (4);
+--> INSERT 0 1
+
+alter table prices alter copied type bigint using gross + 1;
+--> ALTER TABLE
+
+select * from prices;
+--> 4|8|4|9

@@ -77,3 +77,14 @@ insert into bookings_2 (hotel) values (2);
 
 select count(distinct serial_number), count(*) from bookings;
 --> 3|3
+
+alter table bookings_2 alter tax set expression as (price / 4);
+--> ALTER TABLE
+
+alter table only bookings alter tax set expression as (price / 2);
+--> ALTER TABLE
+
+select id, price, tax from bookings order by id;
+--> 2|200|50
+--> 3|100|25
+--> 5|-|-

@@ -38,7 +38,7 @@ fn every_form_is_read() {
     ] {
         assert_eq!(read(text).map(|i| shown(i, IntervalStyle::Postgres)), Ok(expected.to_owned()), "{text}");
     }
-    for text in ["", "day", "1 fortnight", "1 day 2 days", "P", "infinity", "1:2:3:4"] {
+    for text in ["", "day", "1 fortnight", "1 day 2 days", "P", "1:2:3:4"] {
         assert!(read(text).is_err(), "{text}");
     }
 }
