@@ -61,7 +61,10 @@ impl Migration {
     /// Runs pg_dump on either database, and returns its output without the lines that differ between runs or servers.
     #[track_caller]
     pub(crate) fn dump(&self, database: &Database, flags: &[&str]) -> String {
-        let mut command = Command::new(&self.pg_dump);
+        // The program refuses a server of a later version than its own.
+        let is_18 = std::env::var("SEXTANT_POSTGRES_VERSION").is_ok_and(|version| version == "18");
+        let latest = is_18.then(sextant_testkit::postgres::programs_of_18).flatten();
+        let mut command = Command::new(latest.map_or(self.pg_dump.clone(), |folder| folder.join("pg_dump")));
         command.args(["--encoding=UTF8", "--dbname", &database.url()]).args(flags);
         command.env("PGOPTIONS", "-c timezone=UTC -c bytea_output=hex");
         let (status, printed) = output(&mut command);

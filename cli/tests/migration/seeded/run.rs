@@ -255,6 +255,9 @@ impl Run<'_> {
             .retain(|sql| !(sql.contains("replication_origin") && sql.ends_with(" TO cloudsqlsuperuser;")));
         if self.plan.source == Source::Postgres18 && postgres.schema != sextant.schema {
             sextant.reprint(self.inward, &self.twin);
+        }
+        // Version 15 does not name these constraints, and either side may have that version.
+        if postgres.schema != sextant.schema {
             sextant.remove_not_null_names();
             postgres.remove_not_null_names();
         }
