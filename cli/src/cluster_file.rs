@@ -41,6 +41,9 @@ pub(crate) enum Role {
 pub(crate) struct ClusterFile {
     /// Where clients connect: a libpq connection URL.
     pub(crate) postgres_url: String,
+    /// Where a development cluster serves SQL over HTTP.
+    #[serde(default)]
+    pub(crate) web_url: Option<String>,
     /// The first port of the cluster's port range. It never changes for a data folder.
     pub(crate) base_port: u16,
     /// The volume's segment layout; fixed at the first start.

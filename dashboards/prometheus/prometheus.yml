@@ -26,3 +26,9 @@ scrape_configs:
     static_configs:
       - {targets: ["10.0.0.1:5491"], labels: {instance: engine-1, zone: "0"}}
       - {targets: ["10.0.0.2:5491"], labels: {instance: engine-2, zone: "1"}}
+
+  - job_name: sextant-router
+    static_configs:
+      - {targets: ["10.0.0.1:6434"], labels: {instance: router-1, zone: "0"}}
+      - {targets: ["10.0.0.2:6434"], labels: {instance: router-2, zone: "1"}}
+      - {targets: ["10.0.0.3:6434"], labels: {instance: router-3, zone: "2"}}

@@ -420,6 +420,7 @@ pub(crate) async fn serve_with_pool(
     let server = probe.new_server(database, config).map_err(EngineError::Threads)?;
     server.set_volume_name(&config.volume);
     server.set_listen_address(config.listen);
+    source.iter().for_each(|source| source.relay_notifications(server.notifications()));
     using_reserve(server.prepare_grants()).await;
     if let Some(feed) = store.feed() {
         server.enable_time_travel(TimeTravel::new(config, feed.identity()));

@@ -30,6 +30,14 @@ pub(crate) static REPLICA_FETCHED_BYTES: LazyLock<IntCounter> = LazyLock::new(||
     .expect("registered once")
 });
 
+pub(crate) static REPLICA_NOTIFICATIONS: LazyLock<IntCounter> = LazyLock::new(|| {
+    register_int_counter!(
+        "sextant_engine_replica_notifications_total",
+        "Notifications that this replica has received from the writer"
+    )
+    .expect("registered once")
+});
+
 /// The lag of cross-region replication.
 pub(crate) static REGION_LAG: LazyLock<Gauge> = LazyLock::new(|| {
     register_gauge!(
@@ -44,6 +52,7 @@ pub(crate) fn register() {
     LazyLock::force(&WRITER);
     LazyLock::force(&REPLICA_LAG);
     LazyLock::force(&REPLICA_FETCHED_BYTES);
+    LazyLock::force(&REPLICA_NOTIFICATIONS);
     LazyLock::force(&REGION_LAG);
     crate::capacity::register_metrics();
     crate::auth::register_metrics();

@@ -95,6 +95,8 @@ pub struct EngineOptions {
     pub auto_conf_file: Option<PathBuf>,
     /// The version of PostgreSQL for a volume that this engine is the first to open. The default is the latest.
     pub postgres_version: Option<sextant_values::PostgresVersion>,
+    /// The user name maps, in the format of pg_ident.conf. The default is the file of that name beside `hba_file`.
+    pub ident_file: Option<PathBuf>,
 }
 
 impl EngineOptions {
@@ -104,6 +106,9 @@ impl EngineOptions {
     /// A message that names the setting.
     pub fn check(&self, config: &EngineConfig) -> Result<(), String> {
         config.check()?;
+        if self.ident_file.is_some() && config.hba_file.is_none() {
+            return Err("ident_file is set, so hba_file must be set too".to_owned());
+        }
         if self.unix_socket.is_some() && config.pause_after_s.is_some() {
             return Err("unix_socket cannot be combined with pause_after_s, because only TCP clients resume an engine".to_owned());
         }
@@ -168,8 +173,9 @@ async fn run_until(
         config.memory_bytes_max.unwrap_or_else(|| crate::capacity::memory::default_limit(config.cache_bytes));
     sextant_resources::set_engine_limit(memory);
     let trail = Trail::new(&config.instance, config.audit);
-    let authenticator = Authenticator::with_audit_trail(
+    let authenticator = Authenticator::with_ident_file(
         config.auth_file_paths(),
+        options.ident_file.clone(),
         (config.listen, config.proxy_protocol_networks.clone()),
         Arc::clone(&trail),
     );

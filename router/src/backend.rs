@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes};
 use sextant_node::router_protocol::{COMMIT_POSITION_TAG, ReceiptReport};
+use sextant_node::sql_startup::SECRET_MESSAGE_BYTES_MAX;
 use sextant_pgwire::packet::{self, HEADER, is_fatal, message};
 use tokio::time::timeout;
 
 use crate::conn::Conn;
 use crate::conversation::Link;
 use crate::engines::{Engine, SessionSlot};
-use crate::errors::{RouterError, is_engine_end};
+use crate::errors::{RouterError, is_engine_end, secret_too_long};
 use crate::keys::CancelTarget;
 use crate::login::{AuthResponse, Login};
 use crate::opening::{OpenError, Opening};
@@ -41,7 +42,7 @@ pub(crate) struct Backend {
 pub(crate) enum Authenticator<'a> {
     /// The client itself, on its first connection to an engine.
     Client(&'a mut Conn),
-    /// The router, which can log in with the session's grant or SCRAM client key.
+    /// The router, which can log in with the session's grant, its SCRAM client key, or the credentials of a web client.
     Router(Login),
 }
 
@@ -116,8 +117,10 @@ impl Backend {
         mut who: Authenticator<'_>,
     ) -> io::Result<StartupOutcome> {
         let (mut session_state, mut greeting, mut was_asked) = (SessionState::default(), Vec::new(), false);
+        let has_credentials = matches!(&who, Authenticator::Router(login) if login.has_credentials());
         loop {
-            let max_wait = if was_asked { JUDGEMENT } else { TIMEOUT };
+            let max_wait =
+                if was_asked || has_credentials && self.was_challenged { JUDGEMENT } else { TIMEOUT };
             let answer = match timeout(max_wait, self.conn.message(ANSWER_MAX)).await {
                 Ok(Ok(answer)) => answer,
                 _ if was_asked => return Ok(StartupOutcome::Refused(lost_while_asking().response("FATAL"))),
@@ -136,7 +139,7 @@ impl Backend {
                     let client = match &mut who {
                         Authenticator::Client(client) => client,
                         Authenticator::Router(login) => {
-                            match login.answer(kind, body) {
+                            match login.respond(kind, body).await {
                                 AuthResponse::Send(message) => self.conn.send(message),
                                 AuthResponse::Wait => {}
                                 AuthResponse::NeedsClient => {
@@ -155,9 +158,12 @@ impl Backend {
                         return Ok(StartupOutcome::ClientGone);
                     }
                     if asks_client(kind) {
-                        let Ok(reported) = client.message(sextant_pgwire::startup::PACKET_BYTES_MAX).await
-                        else {
-                            return Ok(StartupOutcome::ClientGone);
+                        let reported = match client.message(SECRET_MESSAGE_BYTES_MAX).await {
+                            Ok(reported) => reported,
+                            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                                return Ok(StartupOutcome::Refused(secret_too_long().response("FATAL")));
+                            }
+                            Err(_) => return Ok(StartupOutcome::ClientGone),
                         };
                         self.conn.send(reported);
                         // Ignore a send error here, because the next read fails too.
@@ -174,7 +180,10 @@ impl Backend {
                 }
                 // The engine rejected the router's login for a moved session: the password has changed, and
                 // the session has no valid grant.
-                b'E' if matches!(who, Authenticator::Router(_)) && packet::field(body, b'C') == "28P01" => {
+                b'E' if matches!(who, Authenticator::Router(_))
+                    && !has_credentials
+                    && packet::field(body, b'C') == "28P01" =>
+                {
                     return Ok(StartupOutcome::Refused(asks_for_password().response("FATAL")));
                 }
                 b'E' => return Ok(StartupOutcome::Refused(answer)),

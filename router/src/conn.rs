@@ -10,16 +10,24 @@ use sextant_pgwire::packet::{self, InvalidMessage};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 
+use crate::pipe::Pipe;
+
 /// The least and the most buffer space reserved for a read, in bytes. Most clients never need more than the least.
 const READ_MIN: usize = 1024;
 const READ_CHUNK: usize = 16 * 1024;
 /// Maximum number of buffers in one vectored write.
 const SLICES: usize = 16;
 
+#[derive(Debug)]
+enum Transport {
+    Socket(TcpStream),
+    Pipe(Pipe),
+}
+
 /// A buffered, non-blocking connection to a client or an engine.
 #[derive(Debug)]
 pub(crate) struct Conn {
-    pub(crate) stream: TcpStream,
+    transport: Transport,
     /// Bytes received but not yet consumed.
     pub(crate) input: BytesMut,
     /// The space to reserve for the next read. It grows when a read fills it.
@@ -91,18 +99,27 @@ fn decrypt(tls: &mut rustls::Connection, mut received: &[u8], input: &mut BytesM
 
 impl Drop for Conn {
     fn drop(&mut self) {
-        if let Some(tls) = &mut self.tls {
+        if let (Some(tls), Transport::Socket(stream)) = (&mut self.tls, &self.transport) {
             tls.send_close_notify();
             // This also sends the alert of a failed handshake. The peer may be gone already.
-            let _ = tls.write_tls(&mut Socket(&self.stream));
+            let _ = tls.write_tls(&mut Socket(stream));
         }
     }
 }
 
 impl Conn {
     pub(crate) fn new(stream: TcpStream) -> Conn {
+        Conn::over(Transport::Socket(stream))
+    }
+
+    /// Wraps a pipe, on which TLS cannot be started.
+    pub(crate) fn of_pipe(pipe: Pipe) -> Conn {
+        Conn::over(Transport::Pipe(pipe))
+    }
+
+    fn over(transport: Transport) -> Conn {
         Conn {
-            stream,
+            transport,
             input: BytesMut::new(),
             read_size: READ_MIN,
             output: VecDeque::new(),
@@ -120,7 +137,7 @@ impl Conn {
             if !self.tls().is_some_and(|tls| tls.is_handshaking()) {
                 return Ok(());
             }
-            self.stream.readable().await?;
+            self.ready(true).await?;
             if self.try_read()? == Some(0) {
                 return Err(ErrorKind::UnexpectedEof.into());
             }
@@ -137,9 +154,15 @@ impl Conn {
     }
 
     fn poll_ready(&self, cx: &mut Context<'_>, reads: bool) -> Poll<io::Result<()>> {
-        match if reads { self.stream.poll_read_ready(cx) } else { Poll::Pending } {
-            Poll::Pending if self.has_pending_output() => self.stream.poll_write_ready(cx),
-            ready => ready,
+        let readable = match &self.transport {
+            _ if !reads => Poll::Pending,
+            Transport::Socket(stream) => stream.poll_read_ready(cx),
+            Transport::Pipe(pipe) => pipe.poll_read_ready(cx).map(Ok),
+        };
+        match &self.transport {
+            _ if readable.is_ready() || !self.has_pending_output() => readable,
+            Transport::Socket(stream) => stream.poll_write_ready(cx),
+            Transport::Pipe(pipe) => pipe.poll_write_ready(cx).map(Ok),
         }
     }
 
@@ -164,8 +187,12 @@ impl Conn {
     /// Sends as much queued output as the socket accepts without blocking.
     pub(crate) fn try_flush(&mut self) -> io::Result<()> {
         while self.has_pending_output() {
+            let stream = match &self.transport {
+                Transport::Socket(stream) => stream,
+                Transport::Pipe(pipe) => return pipe.try_write(&mut self.output),
+            };
             if let Some(tls) = self.tls.as_mut().filter(|tls| tls.wants_write()) {
-                match unless_blocked(tls.write_tls(&mut Socket(&self.stream)))? {
+                match unless_blocked(tls.write_tls(&mut Socket(stream)))? {
                     Some(_) => continue,
                     None => return Ok(()),
                 }
@@ -179,7 +206,7 @@ impl Conn {
                 .count();
             let written = match &mut self.tls {
                 Some(tls) => tls.writer().write_vectored(&slices[..filled]),
-                None => self.stream.try_write_vectored(&slices[..filled]),
+                None => stream.try_write_vectored(&slices[..filled]),
             };
             let mut sent = match unless_blocked(written)? {
                 Some(0) => return Err(ErrorKind::WriteZero.into()),
@@ -205,13 +232,17 @@ impl Conn {
             if !self.has_pending_output() {
                 return Ok(());
             }
-            self.stream.writable().await?;
+            self.ready(false).await?;
         }
     }
 
     /// Reads without blocking. Returns the byte count, 0 at end of stream, or `None` if no data is available.
     pub(crate) fn try_read(&mut self) -> io::Result<Option<usize>> {
-        let Conn { stream, input, read_size, tls, .. } = self;
+        let Conn { transport, input, read_size, tls, .. } = self;
+        let stream = match transport {
+            Transport::Socket(stream) => &*stream,
+            Transport::Pipe(pipe) => return Ok(pipe.try_read(input)),
+        };
         let Some(tls) = tls else {
             if input.capacity() - input.len() < *read_size / 4 {
                 input.reserve(*read_size);

@@ -152,7 +152,15 @@ impl State {
 
     /// Whether a replica within the lag limit is available for readers.
     pub(crate) fn has_replica(&self, lag_max: Duration) -> bool {
-        self.replicas.iter().any(|replica| replica.is_known && replica.is_near(lag_max))
+        self.current_replicas(lag_max).next().is_some()
+    }
+
+    /// Returns the replicas that serve reads within the lag limit.
+    fn current_replicas(&self, lag_max: Duration) -> impl Iterator<Item = &Arc<Engine>> {
+        self.replicas
+            .iter()
+            .filter(move |replica| replica.is_known && replica.is_near(lag_max))
+            .map(|replica| &replica.engine)
     }
 
     /// Picks the replica with the fewest sessions among those within `lag_max` and not in `tried`. Falls back to the writer.
@@ -215,6 +223,30 @@ impl Engines {
 
     pub(crate) fn has_replica(&self) -> bool {
         self.state.borrow().has_replica(self.lag_max)
+    }
+
+    /// Picks the current replica with the fewest sessions among those that `is_wanted`.
+    pub(crate) fn least_used_replica(&self, is_wanted: impl Fn(&Engine) -> bool) -> Option<Arc<Engine>> {
+        self.state
+            .borrow()
+            .current_replicas(self.lag_max)
+            .filter(|engine| is_wanted(engine))
+            .min_by_key(|engine| engine.sessions())
+            .cloned()
+    }
+
+    /// Whether a replica answers a health check.
+    pub(crate) async fn responds(&self, engine: &Engine) -> bool {
+        let state = self.current_state();
+        match state
+            .replicas
+            .iter()
+            .chain(&state.leaving)
+            .find(|replica| replica.engine.instance == engine.instance)
+        {
+            Some(replica) => http_get::health(&replica.http, TIMEOUT).await.is_ok(),
+            None => false,
+        }
     }
 
     pub(crate) fn current_state(&self) -> State {

@@ -43,6 +43,14 @@ pub(crate) fn is_too_many_connections(body: &[u8]) -> bool {
     field(body, b'C') == "53300"
 }
 
+pub(crate) fn secret_too_long() -> RouterError {
+    RouterError {
+        code: "08P01",
+        message: "the password or token is malformed, or longer than 65535 bytes".to_owned(),
+        hint: "",
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use sextant_pgwire::packet::{HEADER, head, message, put_text};

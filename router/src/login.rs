@@ -9,6 +9,8 @@
 //!
 //! The next engine applies its authentication rules, and rejects a role that was dropped or cannot log in.
 //!
+//! A client of the web port gives the router its password or token, with which the router answers the first engine.
+//!
 //! Invariants: the keys exist only in memory and only as long as their session; a passive eavesdropper cannot
 //! learn them.
 
@@ -21,11 +23,12 @@ use sextant_node::router_key::HPKE_INFO;
 pub(crate) use sextant_node::router_key::ROUTER_KEY_PARAMETER;
 use sextant_node::router_protocol::GRANT_REQUEST;
 use sextant_pgwire::packet::{message, put_text, text};
-use sextant_pgwire::password::{Key, hash, hmac_sha256};
+use sextant_pgwire::password::{Key, client_key, hash, hmac_sha256, md5_hex};
 
 /// The size of an X25519 public key.
 const PUBLIC_BYTES: usize = 32;
 const MECHANISM: &str = "SCRAM-SHA-256";
+const BEARER_MECHANISM: &str = "OAUTHBEARER";
 
 /// The router process's HPKE key pair, to which engines encrypt SCRAM client keys.
 pub(crate) struct Recipient {
@@ -50,12 +53,22 @@ impl Recipient {
     }
 }
 
+/// A role, and the password or token that a client has given for it.
+#[derive(Clone)]
+pub(crate) struct Credentials {
+    pub(crate) user: String,
+    pub(crate) secret: String,
+}
+
 /// The client side of an authentication exchange, performed by the router.
 pub(crate) struct Login {
     /// The SCRAM client key.
     key: Option<Key>,
     /// The text and the key of the grant.
     grant: Option<(String, Key)>,
+    credentials: Option<Credentials>,
+    /// Whether the engine has been sent a bearer token.
+    is_bearer: bool,
     nonce: String,
 }
 
@@ -72,7 +85,43 @@ pub(crate) enum AuthResponse {
 impl Login {
     /// Starts an exchange. `chance` must be fresh random bytes, which form SCRAM's nonce.
     pub(crate) fn new(key: Option<Key>, grant: Option<(String, Key)>, chance: [u8; 18]) -> Login {
-        Login { key, grant, nonce: BASE64.encode(chance) }
+        Login { key, grant, credentials: None, is_bearer: false, nonce: BASE64.encode(chance) }
+    }
+
+    /// Starts the exchange of a client's first login.
+    pub(crate) fn with_credentials(credentials: Credentials, chance: [u8; 18]) -> Login {
+        Login { credentials: Some(credentials), ..Login::new(None, None, chance) }
+    }
+
+    pub(crate) fn has_credentials(&self) -> bool {
+        self.credentials.is_some()
+    }
+
+    /// Like [`Login::answer`], and also uses the client's credentials.
+    pub(crate) async fn respond(&mut self, kind: i32, body: &[u8]) -> AuthResponse {
+        let Some(Credentials { user, secret }) = &self.credentials else { return self.answer(kind, body) };
+        let password = |text: &str| AuthResponse::Send(message(b'p', |out| put_text(out, text)));
+        match kind {
+            3 => password(secret),
+            5 => password(&format!(
+                "md5{}",
+                md5_hex(&[md5_hex(&[secret.as_bytes(), user.as_bytes()]).as_bytes(), body])
+            )),
+            10 if offers(body, BEARER_MECHANISM) => {
+                self.is_bearer = true;
+                first_message(BEARER_MECHANISM, &format!("n,,\u{1}auth=Bearer {secret}\u{1}\u{1}"))
+            }
+            10 if offers(body, MECHANISM) => first_message(MECHANISM, &format!("n,,{}", self.first())),
+            // The engine has refused the token, and waits for an acknowledgement.
+            11 if self.is_bearer => AuthResponse::Send(message(b'p', |out| out.put_u8(1))),
+            11 => {
+                let (secret, challenge) = (secret.clone(), String::from_utf8_lossy(body).into_owned());
+                self.key =
+                    tokio::task::spawn_blocking(move || derive_key(&secret, &challenge)).await.ok().flatten();
+                self.answer(kind, body)
+            }
+            _ => self.answer(kind, body),
+        }
     }
 
     pub(crate) fn has_grant(&self) -> bool {
@@ -80,7 +129,7 @@ impl Login {
     }
 
     /// Returns the response to an authentication request of type `kind`.
-    pub(crate) fn answer(&self, kind: i32, body: &[u8]) -> AuthResponse {
+    fn answer(&self, kind: i32, body: &[u8]) -> AuthResponse {
         match kind {
             GRANT_REQUEST => AuthResponse::Send(message(b'p', |out| {
                 if let Some((text, key)) = &self.grant {
@@ -88,13 +137,8 @@ impl Login {
                     out.put_slice(text.as_bytes());
                 }
             })),
-            10 if self.key.is_some() && offers(body) => {
-                let first = format!("n,,{}", self.first());
-                AuthResponse::Send(message(b'p', |out| {
-                    put_text(out, MECHANISM);
-                    out.put_u32(first.len() as u32);
-                    out.put_slice(first.as_bytes());
-                }))
+            10 if self.key.is_some() && offers(body, MECHANISM) => {
+                first_message(MECHANISM, &format!("n,,{}", self.first()))
             }
             11 => self.prove(body).map_or(AuthResponse::NeedsClient, AuthResponse::Send),
             12 => AuthResponse::Wait,
@@ -121,11 +165,25 @@ impl Login {
     }
 }
 
-/// Whether the engine's list of SASL mechanisms includes SCRAM-SHA-256.
-fn offers(mut mechanisms: &[u8]) -> bool {
+fn first_message(mechanism: &str, text: &str) -> AuthResponse {
+    AuthResponse::Send(message(b'p', |out| {
+        put_text(out, mechanism);
+        out.put_u32(text.len() as u32);
+        out.put_slice(text.as_bytes());
+    }))
+}
+
+/// Derives the client key with the salt and the iteration count of an engine's challenge.
+fn derive_key(password: &str, challenge: &str) -> Option<Key> {
+    let attribute = |name| challenge.split(',').find_map(|one| one.strip_prefix(name));
+    client_key(password, &BASE64.decode(attribute("s=")?).ok()?, attribute("i=")?.parse().ok()?)
+}
+
+/// Whether the engine's list of SASL mechanisms includes `wanted`.
+fn offers(mut mechanisms: &[u8], wanted: &str) -> bool {
     while !mechanisms.is_empty() {
         let (name, rest) = text(mechanisms);
-        if name == MECHANISM {
+        if name == wanted {
             return true;
         }
         mechanisms = rest;

@@ -8,6 +8,7 @@ use prometheus::{
 };
 
 use crate::conversation::Resolution;
+use crate::conversation::placement::Reason;
 use crate::run::RouterPort;
 
 static SESSIONS: LazyLock<IntGaugeVec> = LazyLock::new(|| {
@@ -88,6 +89,47 @@ pub(crate) fn count_interrupted(resolution: Resolution) {
     }
 }
 
+/// The counters of placements, in the order of [`Reason::LABELS`].
+static PLACEMENTS: LazyLock<[IntCounter; 7]> = LazyLock::new(|| {
+    let help = "Transactions under sextant.route_reads, by the engine that ran them and the reason";
+    let all = register_int_counter_vec!("sextant_router_placements_total", help, &["engine", "reason"])
+        .expect("registered once");
+    Reason::LABELS.map(|(reason, label)| {
+        all.with_label_values(&[if reason == Reason::Accepted { "replica" } else { "writer" }, label])
+    })
+});
+
+pub(crate) fn count_placement(reason: Reason) {
+    Reason::LABELS
+        .iter()
+        .zip(&*PLACEMENTS)
+        .filter(|((one, _), _)| *one == reason)
+        .for_each(|(_, counter)| counter.inc());
+}
+
+pub(crate) static WEB_REQUESTS: LazyLock<IntCounterVec> = LazyLock::new(|| {
+    register_int_counter_vec!(
+        "sextant_router_web_requests_total",
+        "Requests on the web port, by HTTP status",
+        &["status"]
+    )
+    .expect("registered once")
+});
+
+pub(crate) static WEB_SECONDS: LazyLock<Histogram> = LazyLock::new(|| {
+    let buckets = (0..10).map(|n| 0.000_25 * 4f64.powi(n)).collect();
+    let help = "Time from the headers of a request on the web port to the start of its response";
+    register_histogram!(HistogramOpts::new("sextant_router_web_request_seconds", help).buckets(buckets))
+        .expect("registered once")
+});
+
+pub(crate) static WEB_SOCKETS: LazyLock<IntGauge> =
+    LazyLock::new(|| gauge("sextant_router_web_sockets", "Open WebSocket connections"));
+
+pub(crate) static WEB_MEMORY: LazyLock<IntGauge> = LazyLock::new(|| {
+    gauge("sextant_router_web_memory_bytes", "Memory that HTTP requests and responses have reserved")
+});
+
 /// Registers all metrics, so that they are exported before their first use.
 pub(crate) fn register() {
     for side in [RouterPort::Writer, RouterPort::Reader] {
@@ -99,9 +141,12 @@ pub(crate) fn register() {
     for (_, outcome) in OUTCOMES {
         INTERRUPTED.with_label_values(&[outcome]);
     }
-    for gauge in [&POOL_CONNECTIONS, &POOL_PINNED, &POOL_WAITING] {
+    for gauge in [&POOL_CONNECTIONS, &POOL_PINNED, &POOL_WAITING, &WEB_SOCKETS, &WEB_MEMORY] {
         LazyLock::force(gauge);
     }
+    WEB_REQUESTS.with_label_values(&["200"]);
+    LazyLock::force(&WEB_SECONDS);
+    LazyLock::force(&PLACEMENTS);
     LazyLock::force(&POOL_WAIT);
     LazyLock::force(&MOVED);
     LazyLock::force(&HELD);

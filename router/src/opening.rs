@@ -1,11 +1,13 @@
 //! Opens connections to engines on behalf of one client.
 
 use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use rustls::pki_types::CertificateDer;
+use sextant_node::proxy::ProxiedClient;
 use sextant_node::router_protocol::RESUME;
 use sextant_node::sql_startup::NO_BINDING_PARAMETER;
 use sextant_pgwire::packet;
@@ -15,15 +17,41 @@ use tokio::time::timeout;
 use crate::conn::Conn;
 use crate::engines::Engine;
 use crate::errors::RouterError;
+use crate::run::Router;
 use crate::tls::WatchedTls;
 
 /// Timeout for connecting, including the TLS handshake. It is needed because a paused engine's port still accepts connections.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
+/// Where a client has come from.
+#[derive(Clone)]
+pub(crate) struct Origin {
+    pub(crate) client: SocketAddr,
+    /// The address that the client has connected to.
+    pub(crate) here: SocketAddr,
+    /// The certificate that the client saw, if the router has terminated its TLS.
+    pub(crate) certificate: Option<CertificateDer<'static>>,
+}
+
+impl Origin {
+    /// Returns the opening for a client whose first packet is `packet`.
+    pub(crate) fn opening(&self, router: &Router, packet: Bytes) -> Opening {
+        let client = router.config.proxy_protocol.then_some(self.client);
+        let header = |client| {
+            ProxiedClient { client, encrypted: self.certificate.is_some() }.encode_router_header(self.here)
+        };
+        let tls = router.tls.clone().zip(self.certificate.clone());
+        Opening { header: client.map(header).unwrap_or_default().into(), client, packet, tls }
+    }
+}
+
 /// All that is sent to an engine before it answers a client.
+#[derive(Clone)]
 pub(crate) struct Opening {
     /// The PROXY header, or nothing.
     pub(crate) header: Bytes,
+    /// The client's address, if engines are told addresses.
+    pub(crate) client: Option<SocketAddr>,
     /// The client's first packet.
     pub(crate) packet: Bytes,
     /// If the router has terminated the client's TLS, its configuration and the certificate that the client saw.

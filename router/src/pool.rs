@@ -18,10 +18,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::backend::Backend;
 use crate::choice::parameter;
+use crate::engines::Engine;
 use crate::errors::RouterError;
 use crate::metrics::{self, GaugeGuard};
 use crate::opening::Opening;
-use crate::run::RouterPort;
 use crate::session_state::{Digests, SessionState};
 
 /// The time after which an unused connection is closed.
@@ -38,6 +38,12 @@ pub struct PoolLimits {
     pub queue_max: usize,
     /// How long a client waits for a connection.
     pub wait_max: Duration,
+}
+
+impl PoolLimits {
+    /// The limits for HTTP requests, and for reads on replicas, on a router that pools no other clients.
+    pub(crate) const IMPLIED: PoolLimits =
+        PoolLimits { size: 100, queue_max: 20_000, wait_max: Duration::from_secs(30) };
 }
 
 /// The clients of a pool whose logins were alike.
@@ -58,7 +64,18 @@ pub(crate) struct Shared {
     pub(crate) commit: u64,
     /// The cancel key of that client's session, which is not reused while the connection is idle.
     pub(crate) last_client: Option<(i32, i32)>,
-    pub(crate) _counted: GaugeGuard,
+    /// The identity that it has.
+    pub(crate) identity: Option<String>,
+    _counted: GaugeGuard,
+}
+
+impl Shared {
+    /// Describes a connection that has just been opened, with the state `initial`.
+    pub(crate) fn new(group: Arc<Group>, mut initial: SessionState) -> Box<Shared> {
+        let (held, identity, _counted) =
+            (initial.digests(), initial.identity.clone(), GaugeGuard::new(&metrics::POOL_CONNECTIONS));
+        Box::new(Shared { group, initial, held, commit: 0, last_client: None, identity, _counted })
+    }
 }
 
 type GroupKey = (Bytes, bool, Key, Option<String>);
@@ -75,8 +92,8 @@ pub(crate) struct Pool {
     waiting: AtomicUsize,
     /// The most recently used connection is last.
     idle: Mutex<VecDeque<Idle>>,
-    /// By startup packet, by whether the client uses TLS, by the initial settings and roles, and by the grant's
-    /// text, which also has the defaults that only superusers can set.
+    /// By startup packet, by whether the client uses TLS, by the initial settings and roles, and by the first line of
+    /// the grant, which also has the defaults that only superusers can set.
     groups: Mutex<BTreeMap<GroupKey, Arc<Group>>>,
 }
 
@@ -128,10 +145,18 @@ impl Pool {
         })
     }
 
-    /// Takes an idle connection of the group, for a client that has a place. Without one, this makes room for a new connection.
-    pub(crate) fn take(&self, group: &Arc<Group>) -> Option<(Box<Backend>, Box<Shared>)> {
+    /// Takes an idle connection of the group to an engine that `is_wanted`, for a client that has a place. Without one, this makes room
+    /// for a new connection.
+    pub(crate) fn take(
+        &self,
+        group: &Arc<Group>,
+        is_wanted: impl Fn(&Engine) -> bool,
+    ) -> Option<(Box<Backend>, Box<Shared>)> {
         let mut idle = self.idle.lock();
-        match idle.iter().rposition(|one| Arc::ptr_eq(&one.shared.group, group)) {
+        match idle
+            .iter()
+            .rposition(|one| Arc::ptr_eq(&one.shared.group, group) && is_wanted(&one.backend.engine))
+        {
             Some(at) => idle.remove(at).map(|one| (one.backend, one.shared)),
             None => {
                 // The closed connection is replaced by one of this group.
@@ -181,15 +206,16 @@ impl Default for Pools {
 }
 
 impl Pools {
-    /// Returns the pool and the group of a client that has logged in.
+    /// Returns the pool and the group of a client that has logged in. `purpose` names the port, and `settings` is the digest of the
+    /// client's initial settings.
     pub(crate) fn join(
         &self,
-        side: RouterPort,
-        (opening, state): (&Opening, &mut SessionState),
+        purpose: &str,
+        (opening, state, settings): (&Opening, &SessionState, Key),
         limits: PoolLimits,
     ) -> (Arc<Pool>, Arc<Group>) {
         let named = |name| parameter(&opening.packet, name).filter(|value| !value.is_empty());
-        let key = [Some(side.name()), named("user"), named("database").or(named("user"))];
+        let key = [Some(purpose), named("user"), named("database").or(named("user"))];
         let new = || {
             let places = Arc::new(Semaphore::new(limits.size));
             Arc::new(Pool {
@@ -209,8 +235,8 @@ impl Pools {
                 .entry((
                     opening.packet.clone(),
                     opening.tls.is_some(),
-                    state.digests().settings,
-                    state.grant().map(|(text, _)| text.to_owned()),
+                    settings,
+                    state.shared_grant().map(str::to_owned),
                 ))
                 .or_default(),
         );

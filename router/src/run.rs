@@ -22,6 +22,7 @@ use crate::login::Recipient;
 use crate::pool::PoolLimits;
 use crate::tls::{TlsFiles, WatchedTls};
 use crate::volumes::{Volume, Volumes};
+use crate::web::{Web, WebOptions};
 use crate::{metrics, startup};
 
 /// How long running statements may continue after the router is asked to stop.
@@ -73,6 +74,8 @@ pub struct RouterOptions {
     pub domain: Option<String>,
     /// Turns transaction pooling on.
     pub pool: Option<PoolLimits>,
+    /// Turns SQL over HTTP and WebSocket on.
+    pub web: Option<WebOptions>,
 }
 
 /// The router port that a client connected to.
@@ -117,6 +120,7 @@ pub(crate) struct Router {
 }
 
 /// Determines the engines that can serve a client.
+#[derive(Clone)]
 pub(crate) struct Route {
     pub(crate) router: Arc<Router>,
     pub(crate) side: RouterPort,
@@ -124,6 +128,26 @@ pub(crate) struct Route {
 }
 
 impl Router {
+    fn new(config: RouterConfig, options: RouterOptions) -> std::io::Result<Arc<Router>> {
+        metrics::register();
+        let tls = options
+            .tls
+            .clone()
+            .map(WatchedTls::load)
+            .transpose()
+            .map_err(std::io::Error::other)?
+            .map(Arc::new);
+        Ok(Arc::new(Router {
+            options,
+            tls,
+            volumes: Volumes::new(&config),
+            keys: Arc::default(),
+            recipient: Recipient::new()?,
+            stop: watch::Sender::new(false),
+            config,
+        }))
+    }
+
     /// Returns a receiver that becomes true when the router is shutting down.
     pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
         self.stop.subscribe()
@@ -222,20 +246,15 @@ async fn run_until(
     options: RouterOptions,
     stop: BoxFuture<'static, ()>,
 ) -> std::io::Result<()> {
-    metrics::register();
-    let tls =
-        options.tls.clone().map(WatchedTls::load).transpose().map_err(std::io::Error::other)?.map(Arc::new);
     let writers = net::bind(config.listen, "SQL clients that write").await?;
     let readers = net::bind(config.listen_reader, "SQL clients that read").await?;
-    let router = Arc::new(Router {
-        options,
-        tls,
-        volumes: Volumes::new(&config),
-        keys: Arc::default(),
-        recipient: Recipient::new()?,
-        stop: watch::Sender::new(false),
-        config,
-    });
+    let web = match &options.web {
+        Some(web) => Some((net::bind(web.listen, "SQL over HTTP and WebSocket").await?, web.clone())),
+        None => None,
+    };
+    let router = Router::new(config, options)?;
+    let web =
+        web.map(|(listener, options)| Web::new(&router, options).map(|web| (web, listener))).transpose()?;
     let probed = Arc::clone(&router);
     http::serve(router.config.http, move || probed.health()).await?;
     tracing::info!(writer = %router.config.listen, reader = %router.config.listen_reader, "router is accepting connections");
@@ -245,7 +264,14 @@ async fn run_until(
     let volume = (!router.options.serves_all_volumes).then_some(router.config.volume.as_str());
     let process = Process::router(router.config.listen, volume);
     let reporter = Reporter::new(&MetaClient::new(router.config.meta.clone()), process);
+    let accept_web = async {
+        match web {
+            Some((web, listener)) => web.accept(listener, Arc::clone(&room)).await,
+            None => std::future::pending().await,
+        }
+    };
     tokio::select! {
+        () = accept_web => {}
         never = reporter.run() => match never {},
         () = Arc::clone(&router).accept(writers, RouterPort::Writer, Arc::clone(&room)) => {}
         () = Arc::clone(&router).accept(readers, RouterPort::Reader, Arc::clone(&room)) => {}
@@ -257,5 +283,38 @@ async fn run_until(
     let _ = tokio::join!(timeout(DRAIN, all), reporter.stop());
     reloading.iter().for_each(|task| task.abort());
     router.volumes.all().iter().for_each(|volume| volume.stop_following());
+    Ok(())
+}
+
+/// Serves only SQL over HTTP and WebSocket, on `listener`, for all volumes of a development cluster. The cluster does not list this
+/// as a router. Until the first client connects, it does nothing.
+///
+/// # Errors
+/// Fails if a TLS file cannot be loaded.
+pub async fn serve_web(
+    listener: TcpListener,
+    meta: Vec<SocketAddr>,
+    tls: Option<TlsFiles>,
+    origins: Vec<String>,
+) -> std::io::Result<()> {
+    let (first, _) = listener.accept().await?;
+    let listen = listener.local_addr()?;
+    let config = RouterConfig {
+        listen,
+        listen_reader: listen,
+        http: listen,
+        meta,
+        volume: "main".to_owned(),
+        hold: RouterConfig::DEFAULT_HOLD,
+        lag_max: RouterConfig::DEFAULT_LAG_MAX,
+        connections_max: RouterConfig::DEFAULT_CONNECTIONS_MAX,
+        proxy_protocol: true,
+    };
+    let room = Arc::new(Semaphore::new(config.connections_max));
+    let router =
+        Router::new(config, RouterOptions { tls, serves_all_volumes: true, ..RouterOptions::default() })?;
+    let web = Web::new(&router, WebOptions { origins, ..WebOptions::new(listen) })?;
+    web.admit(first, &room);
+    tokio::join!(web.accept(listener, room), router.volumes.sweep());
     Ok(())
 }

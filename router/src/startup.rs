@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use sextant_node::proxy::ProxiedClient;
 use sextant_pgwire::packet::{self, InitialPacket};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -14,22 +13,21 @@ use crate::choice::choose_volume;
 use crate::conn::Conn;
 use crate::errors::RouterError;
 use crate::keys::{CancelTarget, FIRST_PROCESS_ID};
-use crate::opening::Opening;
+use crate::opening::{Opening, Origin};
 use crate::run::{Route, Router, RouterPort};
-use crate::session::Session;
+use crate::session::{Access, Session};
 use crate::tls::Tls;
 use crate::tunnel;
 
 /// Timeout for a new connection to send its startup packet, and to read an error.
-const STARTUP: Duration = Duration::from_secs(10);
+pub(crate) const STARTUP: Duration = Duration::from_secs(10);
 
 /// A client that has no session yet.
 struct Arrival {
     router: Arc<Router>,
     side: RouterPort,
     client: Conn,
-    /// The configuration with which the client's TLS is terminated.
-    tls: Option<Arc<Tls>>,
+    origin: Origin,
 }
 
 /// Serves a client until it disconnects.
@@ -37,7 +35,9 @@ pub(crate) async fn serve(router: Arc<Router>, side: RouterPort, stream: TcpStre
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!("cannot set TCP_NODELAY: {error}");
     }
-    let mut arrival = Arrival { router, side, client: Conn::new(stream), tls: None };
+    let (Ok(client), Ok(here)) = (stream.peer_addr(), stream.local_addr()) else { return };
+    let origin = Origin { client, here, certificate: None };
+    let mut arrival = Arrival { router, side, client: Conn::new(stream), origin };
     match Box::pin(arrival.read_startup_packet()).await {
         Ok(Some(startup)) => arrival.start_session(&startup).await,
         Ok(None) => {}
@@ -45,7 +45,7 @@ pub(crate) async fn serve(router: Arc<Router>, side: RouterPort, stream: TcpStre
     }
 }
 
-async fn next_packet(client: &mut Conn) -> io::Result<InitialPacket> {
+pub(crate) async fn next_packet(client: &mut Conn) -> io::Result<InitialPacket> {
     loop {
         match packet::take_initial_packet(&mut client.input).map_err(io::Error::other)? {
             Some(packet) => return Ok(packet),
@@ -62,10 +62,10 @@ impl Arrival {
             let request = match timeout(STARTUP, next_packet(&mut self.client)).await?? {
                 InitialPacket::Session(startup) => return Ok(Some(startup)),
                 InitialPacket::Cancel { process, secret } => {
-                    self.cancel(process, secret).await;
+                    cancel(&self.router, process, secret).await;
                     break;
                 }
-                _ if self.tls.is_some() => break,
+                _ if self.origin.certificate.is_some() => break,
                 InitialPacket::DirectTls => {
                     let Some(tls) = &self.router.tls else {
                         let handshake = self.client.input.split().freeze();
@@ -110,8 +110,10 @@ impl Arrival {
 
     async fn accept_tls(&mut self, tls: Arc<Tls>) -> io::Result<()> {
         let handshake = timeout(STARTUP, self.client.start_tls(tls.accept_client()?)).await?;
-        self.tls = Some(tls);
-        handshake.inspect_err(|error| tracing::info!(peer = ?self.client.stream.peer_addr().ok(), "a TLS handshake failed: {error}"))
+        self.origin.certificate = Some(tls.certificate.clone());
+        handshake.inspect_err(
+            |error| tracing::info!(peer = %self.origin.client, "a TLS handshake failed: {error}"),
+        )
     }
 
     fn default_route(&self) -> Route {
@@ -123,14 +125,7 @@ impl Arrival {
     }
 
     fn opening(&self, packet: Bytes) -> Opening {
-        let header = match (self.client.stream.peer_addr(), self.client.stream.local_addr()) {
-            (Ok(client), Ok(here)) if self.router.config.proxy_protocol => {
-                ProxiedClient { client, encrypted: self.tls.is_some() }.encode_router_header(here).into()
-            }
-            _ => Bytes::new(),
-        };
-        let tls = self.router.tls.clone().zip(self.tls.as_ref().map(|tls| tls.certificate.clone()));
-        Opening { header, packet, tls }
+        self.origin.opening(&self.router, packet)
     }
 
     async fn route(&self, startup: &Bytes) -> Result<(Route, Opening), RouterError> {
@@ -149,7 +144,9 @@ impl Arrival {
             Ok((route, opening)) if packet::is_replication(startup) => {
                 Box::pin(tunnel::relay_unchanged(&route, &mut self.client, &opening)).await
             }
-            Ok((route, opening)) => return Session::serve(route, self.client, opening).await,
+            Ok((route, opening)) => {
+                return Session::new(route, self.client, opening, Access::Socket).serve().await;
+            }
             Err(error) => Err(error),
         };
         if let Err(error) = outcome {
@@ -158,19 +155,19 @@ impl Arrival {
             let _ = timeout(STARTUP, self.client.flush()).await;
         }
     }
+}
 
-    /// Forwards a cancel request. One with an engine's key goes to all engines of the default volume, because the key may belong to a
-    /// relayed connection, which got it directly from its engine.
-    async fn cancel(&self, process: i32, secret: i32) {
-        if process >= FIRST_PROCESS_ID {
-            if let Some(target) = self.router.keys.claim(process, secret) {
-                target.cancel().await;
-            }
-            return;
+/// Forwards a cancel request. One with an engine's key goes to all engines of the default volume, because the key may belong to a
+/// relayed connection, which got it directly from its engine.
+pub(crate) async fn cancel(router: &Router, process: i32, secret: i32) {
+    if process >= FIRST_PROCESS_ID {
+        if let Some(target) = router.keys.claim(process, secret) {
+            target.cancel().await;
         }
-        let now = self.router.volumes.default.engines.current_state();
-        for engine in now.writer.iter().chain(now.replicas.iter().map(|replica| &replica.engine)) {
-            CancelTarget { address: engine.address.as_str().into(), key: (process, secret) }.cancel().await;
-        }
+        return;
+    }
+    let now = router.volumes.default.engines.current_state();
+    for engine in now.writer.iter().chain(now.replicas.iter().map(|replica| &replica.engine)) {
+        CancelTarget { address: engine.address.as_str().into(), key: (process, secret) }.cancel().await;
     }
 }

@@ -45,6 +45,7 @@ pub(crate) struct Tls {
     pub(crate) certificate: CertificateDer<'static>,
     replaced: Replaced,
     for_clients: Arc<ServerConfig>,
+    pub(crate) for_web: Arc<ServerConfig>,
     for_engines: Arc<ClientConfig>,
 }
 
@@ -72,7 +73,15 @@ impl TlsFiles {
             .with_no_client_auth();
         record_loaded(Purpose::Clients, &self.certificate);
         self.engine_authorities.iter().for_each(|path| record_loaded(Purpose::EngineAuthority, path));
-        Ok(Tls { certificate, replaced, for_clients, for_engines: Arc::new(for_engines) })
+        let mut for_web = ServerConfig::clone(&for_clients);
+        for_web.alpn_protocols = vec![b"http/1.1".to_vec()];
+        Ok(Tls {
+            certificate,
+            replaced,
+            for_clients,
+            for_web: Arc::new(for_web),
+            for_engines: Arc::new(for_engines),
+        })
     }
 
     fn stamps(&self) -> Vec<FileStamp> {

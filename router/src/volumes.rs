@@ -15,6 +15,7 @@ use tokio::task::AbortHandle;
 use crate::engines::Engines;
 use crate::errors::RouterError;
 use crate::pool::Pools;
+use crate::read_routing::ReadRouting;
 use crate::run::RouterConfig;
 
 /// The interval at which volumes without clients are forgotten, and idle pooled connections are closed.
@@ -31,6 +32,7 @@ pub(crate) struct Volume {
     pub(crate) name: String,
     pub(crate) engines: Arc<Engines>,
     pub(crate) pools: Pools,
+    pub(crate) reads: ReadRouting,
     /// The LSN of the newest commit acknowledged to any client of this router.
     acknowledged: AtomicU64,
     /// The newest ID and epoch that a lookup of the name has returned.
@@ -68,6 +70,7 @@ impl Volume {
             name: name.to_owned(),
             engines,
             pools: Pools::default(),
+            reads: ReadRouting::default(),
             acknowledged: AtomicU64::new(0),
             last_found: Mutex::new(last_found.unwrap_or_default()),
             following,
@@ -78,8 +81,9 @@ impl Volume {
         self.acknowledged.load(Relaxed)
     }
 
-    /// Records a commit that is about to be acknowledged to a client.
-    pub(crate) fn saw_commit(&self, lsn: u64) {
+    /// Records a commit that is about to be acknowledged to a client. `id` is the ID of the engine's volume, if it has given one.
+    pub(crate) fn saw_commit(&self, id: Option<u64>, lsn: u64) {
+        self.reads.observe(id, lsn);
         self.acknowledged.fetch_max(lsn, Relaxed);
     }
 }
@@ -145,7 +149,10 @@ impl Volumes {
     pub(crate) async fn sweep(&self) {
         loop {
             tick::next(SWEEP_INTERVAL).await;
-            self.all().iter().for_each(|volume| volume.pools.sweep());
+            for volume in self.all() {
+                volume.pools.sweep();
+                volume.reads.sweep();
+            }
             self.others.lock().retain(|_, (volume, used)| {
                 if Arc::strong_count(volume) > 1 {
                     *used = Instant::now();

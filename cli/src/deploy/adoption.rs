@@ -14,6 +14,7 @@ use crate::cluster_file::{self, ClusterFile};
 use crate::roles::Role;
 use crate::serve::State;
 use crate::serve::processes::{MEMBER, MEMBER_PORT, node_dirs};
+use crate::serve::web::WebPort;
 
 /// What a plan remembers of the server that it has adopted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,8 +29,8 @@ pub(super) struct Adopted {
 pub(super) struct Server {
     pub(super) dir: PathBuf,
     adopted: Adopted,
-    /// The port for SQL clients.
-    port: Option<u16>,
+    /// The ports for SQL clients, which include its web port.
+    ports: Vec<u16>,
     /// The IDs of its storage nodes.
     nodes: Vec<String>,
 }
@@ -57,21 +58,27 @@ impl Server {
             .map_err(|error| error.to_string())?
             .into_iter()
             .flat_map(|file| file.children);
-        let port = children
+        let ports = children
             .filter(|child| child.role == cluster_file::Role::Router)
             .map(|child| child.address.port())
-            .next();
+            .chain(WebPort::read(dir)?.map(|web| web.listen.port()))
+            .collect();
         let member = (!has_left).then(|| SocketAddr::new(router, state.base_port + MEMBER_PORT));
         let node_in = |folder: String| {
             let identity = std::fs::read(dir.join(folder).join("identity.json")).ok()?;
             Some(serde_json::from_slice::<Identity>(&identity).ok()?.node?.to_string())
         };
         let nodes = node_dirs().filter_map(node_in).collect();
-        Ok(Server { dir: dir.to_owned(), adopted: Adopted { router, member }, port, nodes })
+        Ok(Server { dir: dir.to_owned(), adopted: Adopted { router, member }, ports, nodes })
     }
 
     /// Enters the server in a layout.
-    pub(super) fn add_to(&self, layout: &mut Layout, before: Option<&Layout>) -> Result<(), String> {
+    pub(super) fn add_to(
+        &self,
+        spec: &Spec,
+        layout: &mut Layout,
+        before: Option<&Layout>,
+    ) -> Result<(), String> {
         match before.map(|before| &before.adopted) {
             Some(Some(earlier)) if earlier.router == self.adopted.router => {}
             None if self.adopted.member.is_some() => {
@@ -87,7 +94,7 @@ impl Server {
         }
         for host in layout.hosts.iter().filter(|host| host.ip == self.adopted.router) {
             if let Some(role) =
-                host.roles.iter().find(|role| self.port.is_some_and(|port| role.ports().contains(&port)))
+                host.roles.iter().find(|role| spec.ports(**role).iter().any(|port| self.ports.contains(port)))
             {
                 return Err(format!(
                     "the {role} on {} would need the port on which the server keeps serving its clients. Give that host `roles` without \

@@ -16,6 +16,7 @@ use sextant_node::printable::printable;
 
 use super::DeployError;
 use super::layout::Layout;
+use super::login_files::LoginFiles;
 use super::render::{ARCHIVE_ENV_FILE, Cluster, Files, HBA_FILE, PASSWORD_FILE, Shared};
 use super::spec::{self, Spec};
 use crate::{certs, private_file};
@@ -23,7 +24,7 @@ use crate::{certs, private_file};
 pub(super) const CERTS_DIR: &str = "certs";
 pub(super) const HOSTS_DIR: &str = "hosts";
 pub(super) const RECOVERY_FILE: &str = "recovery.txt";
-const LAYOUT_FILE: &str = "plan.json";
+pub(super) const LAYOUT_FILE: &str = "plan.json";
 const TOKEN_FILE: &str = "http-token";
 const ID_FILE: &str = "plan-id";
 
@@ -84,8 +85,13 @@ impl PlanFolder {
         Ok(())
     }
 
-    /// Copies the certificate authority, the token and the rules for clients from the data folder of a server.
-    pub(super) fn take_secrets_of(&mut self, server: &Path) -> Result<(), DeployError> {
+    /// Copies the certificate authority, the token and the rules for clients from the data folder of a server, and
+    /// stores the files that belong with those rules.
+    pub(super) fn take_secrets_of(
+        &mut self,
+        server: &Path,
+        login_files: &LoginFiles,
+    ) -> Result<(), DeployError> {
         use crate::serve::folder as theirs;
         self.create()?;
         make_dir(&self.dir.join(CERTS_DIR))?;
@@ -98,7 +104,7 @@ impl PlanFolder {
             let text = fs::read_to_string(&path).map_err(|source| DeployError::Read { path, source })?;
             put(&self.dir.join(to), &text, 0o600)?;
         }
-        Ok(())
+        login_files.iter().try_for_each(|(name, text)| put(&self.dir.join(name), text, 0o600).map(drop))
     }
 
     /// Writes the plan. Returns the paths of the changed files of each of the layout's hosts.
@@ -107,9 +113,10 @@ impl PlanFolder {
         spec: &Spec,
         layout: &Layout,
         before: Option<&Layout>,
+        login_files: LoginFiles,
     ) -> Result<Vec<Vec<String>>, DeployError> {
         self.create()?;
-        let shared = self.shared(spec)?;
+        let shared = self.shared(spec, login_files)?;
         let (cluster, authority) = (Cluster { spec, layout, shared: &shared }, self.dir.join(CERTS_DIR));
         let mut all = Vec::new();
         for host in &layout.hosts {
@@ -137,7 +144,7 @@ impl PlanFolder {
         all.iter().map(|(dir, files)| update_host(dir, files)).collect()
     }
 
-    fn shared(&self, spec: &Spec) -> Result<Shared, DeployError> {
+    fn shared(&self, spec: &Spec, login_files: LoginFiles) -> Result<Shared, DeployError> {
         let archive_env = match spec.archive_folder() {
             Some(_) => String::new(),
             None => self.keep(ARCHIVE_ENV_FILE, include_str!("../../../deploy/etc/archive.env"))?,
@@ -149,6 +156,7 @@ impl PlanFolder {
                 token.len() >= 8 && token.bytes().all(|byte| byte.is_ascii_graphic())
             })?,
             hba: self.keep(HBA_FILE, include_str!("../../../deploy/pg_hba.conf"))?,
+            login_files,
             archive_env,
         })
     }
@@ -213,7 +221,7 @@ fn restrict(path: &Path, mode: u32) -> Result<(), DeployError> {
     fs::set_permissions(path, Permissions::from_mode(mode)).map_err(write_error(path))
 }
 
-fn read_text(path: &Path) -> Result<Option<String>, DeployError> {
+pub(super) fn read_text(path: &Path) -> Result<Option<String>, DeployError> {
     let bytes = unless_missing(fs::read(path))
         .map_err(|source| DeployError::Read { path: path.to_owned(), source })?;
     let text = bytes.as_deref().map(spec::decode).transpose();

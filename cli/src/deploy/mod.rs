@@ -8,11 +8,12 @@
 //! | [`steps`] | lists what a running cluster needs to reach a changed layout |
 //! | [`recovery`] | lists what a cluster needs after the loss of hosts |
 //! | [`adoption`] | lets the hosts join the cluster of `sextant serve` |
+//! | [`login_files`] | finds the files that belong with `pg_hba.conf` |
 //! | [`render`] | produces the text of a host's files |
 //! | [`folder`] | keeps the plan's folder: the secrets, the last layout and the hosts' files |
 //! | [`report`] | the command's output |
 //!
-//! Only this module, `adoption` and `folder` do I/O.
+//! Only this module, `adoption`, `login_files` and `folder` do I/O.
 //!
 //! Invariants: a later plan keeps the certificate authority, the secrets, and the identity of every host that
 //! is still listed. A file that is refused changes nothing.
@@ -35,6 +36,7 @@ use crate::target::Output;
 mod adoption;
 mod folder;
 mod layout;
+mod login_files;
 mod names;
 pub(crate) mod peers;
 mod recovery;
@@ -120,13 +122,19 @@ fn make(Plan { file, dir, lost, adopt, dry_run, .. }: &Plan) -> Result<Report, D
     let mut layout = layout::assign(&spec.hosts, before.as_ref(), departure).map_err(refused)?;
     let server =
         adopt.as_deref().map(|dir| adoption::Server::read(dir, &spec)).transpose().map_err(refused)?;
-    server.iter().try_for_each(|server| server.add_to(&mut layout, before.as_ref())).map_err(refused)?;
+    server
+        .iter()
+        .try_for_each(|server| server.add_to(&spec, &mut layout, before.as_ref()))
+        .map_err(refused)?;
     render::check_settings(&spec, &layout).map_err(refused)?;
     layout.archive = Some(spec.archive.clone());
-    if let Some(server) = server.as_ref().filter(|_| before.is_none() && !dry_run) {
-        folder.take_secrets_of(&server.dir)?;
+    let newly_adopted = server.as_ref().filter(|_| before.is_none());
+    let login_files = login_files::read(newly_adopted.map_or(dir, |server| &server.dir), &spec)?;
+    if let Some(server) = newly_adopted.filter(|_| !dry_run) {
+        folder.take_secrets_of(&server.dir, &login_files)?;
     }
-    let changes = if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref())?) };
+    let changes =
+        if *dry_run { None } else { Some(folder.write(&spec, &layout, before.as_ref(), login_files)?) };
     let mut report = Report::new(dir, &spec, (before.as_ref(), &layout), departure, changes.as_deref());
     report.steps.extend(server.iter().flat_map(|server| server.steps(&layout)));
     if *lost && !dry_run {

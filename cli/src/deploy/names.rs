@@ -16,7 +16,7 @@ const DOMAIN_NAME_MAX: usize = 253;
 /// The folders that the units hide from the processes, or that do not survive a restart.
 const UNUSABLE_FOLDERS: [&str; 4] = ["/home", "/root", "/run", "/dev"];
 
-fn is_plain(name: &str) -> bool {
+pub(super) fn is_plain(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.'))
 }

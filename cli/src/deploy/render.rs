@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use sextant_node::cluster_transport::{CA_FILE, CERTIFICATE_FILE, PRIVATE_KEY_FILE};
 
 use super::layout::{Host, Layout};
+use super::login_files::LoginFiles;
 use super::names;
 use super::spec::{FOLDER_KEYS, Spec};
 use crate::roles::{self, Role};
@@ -44,6 +45,7 @@ pub(super) struct Shared {
     pub(super) password: String,
     pub(super) http_token: String,
     pub(super) hba: String,
+    pub(super) login_files: LoginFiles,
     pub(super) archive_env: String,
 }
 
@@ -63,6 +65,7 @@ impl Cluster<'_> {
         if host.runs(Role::Engine) || host.runs(Role::Controller) {
             etc.push((PASSWORD_FILE, format!("{}\n", self.shared.password)));
             etc.push((HBA_FILE, self.shared.hba.clone()));
+            etc.extend(self.shared.login_files.iter().map(|(name, text)| (name.as_str(), text.clone())));
         }
         let uses_archive =
             [Role::Segment, Role::Engine, Role::Controller].iter().any(|role| host.runs(*role));
@@ -96,7 +99,11 @@ impl Cluster<'_> {
 
     /// Returns all planned keys of a role's file.
     fn keys(&self, role: Role, host: &Host) -> Keys {
-        [self.common_keys(role, host), identity(role, host)].concat()
+        let mut keys = [self.common_keys(role, host), identity(role, host)].concat();
+        if let (Role::Router, Some(port)) = (role, self.spec.web_port) {
+            keys.push(("listen_web", json!(SocketAddr::new(host.ip, port).to_string())));
+        }
+        keys
     }
 
     /// Returns the keys that would hold for any process of the role on this host.
@@ -177,6 +184,8 @@ impl Cluster<'_> {
         // No process needs the archive to start.
         let required = if drives.len() > 1 { &[] } else { writable.as_slice() };
         let mounts: String = required.iter().map(|path| format!("RequiresMountsFor={path}\n")).collect();
+        let binds_privileged_port =
+            section == Role::Router.name() && self.spec.web_port.is_some_and(|port| port < 1024);
         let mut unit = HEADER.to_owned();
         for line in template.lines().filter(|line| !line.starts_with('#')) {
             match line.split_once('=') {
@@ -191,6 +200,9 @@ impl Cluster<'_> {
                 Some(("StateDirectory", _)) if !drives.is_empty() => {
                     let folders = created.iter().filter_map(|drive| drive.strip_prefix("/var/lib/"));
                     unit += &format!("StateDirectory={}", Vec::from_iter(folders).join(" "));
+                }
+                Some(("NoNewPrivileges", _)) if binds_privileged_port => {
+                    unit += &format!("AmbientCapabilities=CAP_NET_BIND_SERVICE\n{line}");
                 }
                 _ => unit += line,
             }
@@ -210,9 +222,11 @@ impl Cluster<'_> {
         for host in &self.layout.hosts {
             for &role in &host.roles {
                 let count = if role == Role::Segment { host.drives.len() } else { 1 };
+                // Only clients need the web port, so a firewall may close it to the other hosts.
+                let ports = if host == own { self.spec.ports(role) } else { role.ports().to_vec() };
                 for shift in (0..u16::MAX).take(count) {
                     let at = |port: u16| SocketAddr::new(host.ip, port + shift).to_string();
-                    let ports: Value = role.ports().iter().copied().map(at).collect();
+                    let ports: Value = ports.iter().copied().map(at).collect();
                     let (name, role, http) = (json!(host.name), json!(role), json!(at(role.http_port())));
                     text += "\n[[process]]\n";
                     text +=
@@ -262,14 +276,24 @@ pub(super) fn check_settings(spec: &Spec, layout: &Layout) -> Result<(), String>
     Ok(())
 }
 
-/// Returns the URL at which clients reach the routers.
-pub(super) fn client_url(spec: &Spec, layout: &Layout) -> String {
+/// Returns the addresses at which clients reach this port of the routers.
+fn client_addresses(spec: &Spec, layout: &Layout, port: u16) -> Vec<String> {
     let hosts = match spec.client_names.first() {
         Some(name) => vec![name],
         None => layout.running(Role::Router).map(|router| &router.address).collect(),
     };
-    let hosts: Vec<String> = hosts.iter().map(|host| names::with_port(host, Role::ROUTER_PORT)).collect();
-    format!("postgresql://postgres@{}/postgres", hosts.join(","))
+    hosts.iter().map(|host| names::with_port(host, port)).collect()
+}
+
+/// Returns the URL at which clients reach the routers.
+pub(super) fn client_url(spec: &Spec, layout: &Layout) -> String {
+    format!("postgresql://postgres@{}/postgres", client_addresses(spec, layout, Role::ROUTER_PORT).join(","))
+}
+
+/// Returns the URLs for SQL over HTTP, or none if it is off.
+pub(super) fn web_urls(spec: &Spec, layout: &Layout) -> Vec<String> {
+    let addresses = spec.web_port.into_iter().flat_map(|port| client_addresses(spec, layout, port));
+    addresses.map(|address| format!("https://{address}/sql")).collect()
 }
 
 /// Returns the value of `--meta` for the administration commands.

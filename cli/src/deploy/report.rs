@@ -28,6 +28,8 @@ pub(super) struct Report {
     #[serde(skip)]
     admin_flags: String,
     url: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    web_urls: Vec<String>,
     #[serde(skip)]
     departure: Departure,
     pub(super) steps: Vec<String>,
@@ -92,6 +94,9 @@ impl Report {
                 .iter()
                 .filter_map(|&(host, files)| steps::restart(before?.host(&host.name)?, host, files)),
         );
+        steps.extend(
+            changed.iter().filter_map(|&(host, files)| steps::reload(before?.host(&host.name)?, host, files)),
+        );
         Report {
             is_written: changes.is_some(),
             hosts: layout.hosts.clone(),
@@ -100,6 +105,7 @@ impl Report {
             meta: render::meta_addresses(layout),
             admin_flags: render::admin_flags(layout),
             url: render::client_url(spec, layout),
+            web_urls: render::web_urls(spec, layout),
             departure,
             steps,
             dir,
@@ -170,6 +176,9 @@ impl Display for Report {
         if self.is_written {
             writeln!(f, "\nhealth    sextant health {}", self.admin_flags)?;
             writeln!(f, "clients   {}?sslmode=verify-full", self.url)?;
+            if !self.web_urls.is_empty() {
+                writeln!(f, "http      {}", self.web_urls.join(" "))?;
+            }
             writeln!(
                 f,
                 "CA        {dir}/{CERTS_DIR}/{CA_FILE}, for sslrootcert\npassword  {dir}/{PASSWORD_FILE}"

@@ -35,6 +35,7 @@ struct RawFile {
     archive: Option<String>,
     hosts: Vec<RawHost>,
     client_names: Vec<String>,
+    web_port: Option<u16>,
     meta: Settings,
     segment: Settings,
     engine: Settings,
@@ -77,6 +78,8 @@ pub(super) struct Spec {
     pub(super) hosts: Vec<ListedHost>,
     /// Further names under which clients reach the routers.
     pub(super) client_names: Vec<String>,
+    /// The port on which the routers serve SQL over HTTP and WebSocket.
+    pub(super) web_port: Option<u16>,
     /// The operator's settings, by the name of the configuration file without its extension.
     pub(super) settings: BTreeMap<&'static str, Settings>,
 }
@@ -109,7 +112,44 @@ impl Spec {
             }
         }
         let client_names = client_names.map_err(|why| format!("`client_names`: {why}"))?;
-        Ok(Spec { archive, hosts, client_names, settings })
+        let spec = Spec { archive, hosts, client_names, web_port: raw.web_port, settings };
+        spec.check_web().map(|()| spec)
+    }
+
+    fn check_web(&self) -> Result<(), String> {
+        let Some(port) = self.web_port else {
+            let mut keys = self.settings.get("router").into_iter().flat_map(BTreeMap::keys);
+            return keys.find(|key| key.starts_with("web_")).map_or(Ok(()), |key| {
+                Err(format!(
+                    "`{key}` in [router] needs `web_port` at the top of the file. Add that, or remove the key"
+                ))
+            });
+        };
+        // The ports of all roles are reserved, because a later plan may give a router's host any of them.
+        let uses_port = |role: &Role| {
+            let count = if *role == Role::Segment { DRIVES_MAX } else { 1 };
+            let mut firsts = role.ports().iter().copied().chain([role.http_port()]);
+            firsts.any(|first| port.checked_sub(first).is_some_and(|shift| usize::from(shift) < count))
+        };
+        match Role::ALL.into_iter().find(uses_port) {
+            Some(role) => {
+                Err(format!("`web_port`: the role \"{role}\" uses port {port}. Choose another, such as 443"))
+            }
+            None if port == 0 => {
+                Err("`web_port` must be 1 to 65535. Omit it to turn the port off".to_owned())
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the operator has set `key` in the table `section`.
+    pub(super) fn sets(&self, section: &str, key: &str) -> bool {
+        self.settings.get(section).is_some_and(|keys| keys.contains_key(key))
+    }
+
+    /// Returns the ports of [`Role::ports`], and the web port of a router.
+    pub(super) fn ports(&self, role: Role) -> Vec<u16> {
+        role.ports().iter().copied().chain(self.web_port.filter(|_| role == Role::Router)).collect()
     }
 
     /// Returns the archive's folder, unless it is in an object store.
@@ -255,6 +295,11 @@ fn conflict(a: &ListedHost, b: &ListedHost) -> Option<String> {
 
 /// Checks what the role's own options do not, and makes a folder's path canonical.
 fn check_setting(key: &str, value: &mut Value) -> Result<(), String> {
+    if key == "listen_web" {
+        return Err(
+            "each router needs its own address. Set `web_port` at the top of the file instead".to_owned()
+        );
+    }
     if PLANNED_KEYS.split(' ').any(|planned| planned == key) {
         return Err("the plan sets this key for each role and host. Remove it".to_owned());
     }

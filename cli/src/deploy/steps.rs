@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 
 use super::layout::{Host, Layout};
 use super::names::shell_word;
-use super::render::{self, HBA_FILE};
+use super::{login_files, render};
 use crate::roles::Role;
 
 /// Returns the steps that must precede the installation of the new files.
@@ -62,16 +62,36 @@ pub(super) fn change_members(before: &Layout, after: &Layout) -> Vec<String> {
     changes.iter().map(|change| format!("On any host, run `sextant meta {change} {flags}`")).collect()
 }
 
-/// Returns the step that makes a host's running services use its changed files.
-pub(super) fn restart(was: &Host, host: &Host, changed: &[String]) -> Option<String> {
+/// Returns the roles of a host that run, and must restart to use its changed files.
+fn restarted_roles(was: &Host, host: &Host, changed: &[String]) -> Vec<Role> {
     let mut roles = match was.ip == host.ip {
         true => render::roles_to_restart(host, changed),
         false => host.roles.iter().copied().collect(),
     };
     roles.retain(|role| was.runs(*role));
+    roles
+}
+
+/// Returns the step that makes a host's engines read changed rules, unless they restart anyway.
+pub(super) fn reload(was: &Host, host: &Host, changed: &[String]) -> Option<String> {
+    let mut files = changed.iter().filter_map(|path| path.strip_prefix("etc/"));
+    let keeps = |role: Role| was.runs(role) && host.runs(role);
+    let mut engines = Vec::new();
+    if keeps(Role::Engine) && !restarted_roles(was, host, changed).contains(&Role::Engine) {
+        engines.push("sextant-engine");
+    }
+    if keeps(Role::Controller) {
+        engines.push("'sextant-endpoint@*'");
+    }
+    (!engines.is_empty() && files.any(login_files::is_read_with_rules))
+        .then(|| format!("On {}, run `systemctl reload {}`", host.name, engines.join(" ")))
+}
+
+/// Returns the step that restarts the services whose files have changed.
+pub(super) fn restart(was: &Host, host: &Host, changed: &[String]) -> Option<String> {
+    let roles = restarted_roles(was, host, changed);
     if roles.is_empty() {
-        let has_new_rules = was.runs(Role::Engine) && changed.contains(&format!("etc/{HBA_FILE}"));
-        return has_new_rules.then(|| format!("On {}, run `systemctl reload sextant-engine`", host.name));
+        return None;
     }
     Some(format!(
         "On {}, run `systemctl restart {}`, check that each service stays active, and wait until `sextant health` finds no problem",

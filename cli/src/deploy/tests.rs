@@ -1,8 +1,9 @@
 //! Tests of the path from a file's text to its layout, the failures that it survives and the steps of a
 //! change.
 
-use std::io;
 use std::net::IpAddr;
+use std::path::Path;
+use std::{fs, io};
 
 use super::layout::{self, Departure, Layout};
 use super::render::{Cluster, Shared, check_settings};
@@ -119,6 +120,11 @@ fn a_mistake_is_named() {
         ("]\n", "]\n[engine]\ncache_byte = 1\n".to_owned(), "unknown field `cache_byte`"),
         ("]\n", "]\n[engine]\ncache_bytes = \"1 GB\"\n".to_owned(), "line 8"),
         ("]\n", "]\n[segment]\naz = 1\n".to_owned(), "`az` in [segment]"),
+        ("]\n", "]\nweb_port = 0\n".to_owned(), "1 to 65535"),
+        ("]\n", "]\nweb_port = 6434\n".to_owned(), "the role \"router\" uses port 6434"),
+        ("]\n", "]\nweb_port = 5478\n".to_owned(), "the role \"segment\" uses port 5478"),
+        ("]\n", "]\n[router]\nlisten_web = '10.0.0.1:443'\n".to_owned(), "Set `web_port`"),
+        ("]\n", "]\n[router]\nweb_origins = ['*']\n".to_owned(), "needs `web_port`"),
     ];
     for (right, wrong, cause) in mistakes {
         let refusal = plan(&THREE.replace(right, &wrong), None).expect_err(&wrong);
@@ -143,6 +149,7 @@ fn settings_with_which_a_process_would_not_start_are_refused() {
         ("[segment]\nmemory_bytes = 4194304", "with 2 drives"),
         ("[meta]\nlease_ms = 1", "`lease_ms` is 1"),
         ("[router]\npool_wait_ms = 1", "pool_size must be set"),
+        ("web_port = 443\n[router]\nweb_origins = ['app.example.com']", "is not an origin"),
         ("[controller]\nrunner = 'processes'", "engine_config is not set"),
     ] {
         let refusal = check(settings).expect_err(settings);
@@ -339,5 +346,74 @@ fn another_archive_must_get_the_contents_of_the_last() {
         let report =
             super::Report::new("plan".as_ref(), &spec, (Some(&before), &layout), Departure::Planned, None);
         assert_eq!(report.to_string().contains("copy all of the archive"), is_copied);
+    }
+}
+
+/// Runs the command for the file `text`, with `dir` as the plan's folder.
+fn plan_into(dir: &Path, text: &str) -> Result<super::Report, String> {
+    let file = dir.join("cluster.toml");
+    fs::write(&file, text).expect("written");
+    let output = crate::target::Output::Text;
+    let plan = super::Plan { file, dir: dir.to_owned(), lost: false, adopt: None, dry_run: false, output };
+    super::make(&plan).map_err(|error| error.to_string())
+}
+
+#[test]
+fn the_web_port_is_off_until_it_is_set() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let read = |name: &str| fs::read_to_string(dir.path().join("hosts/db2").join(name)).expect(name);
+    let report = plan_into(dir.path(), THREE).expect("planned");
+    assert!(!report.to_string().contains("/sql") && !read("etc/router.toml").contains("listen_web"));
+    for (port, is_privileged) in [(443, true), (8443, false)] {
+        let text = format!("{THREE}web_port = {port}\n[router]\nweb_origins = ['https://app.example.com']\n");
+        let report = plan_into(dir.path(), &text).expect("planned");
+        let restart = "`systemctl restart sextant-router`";
+        assert_steps(&report.steps, &["Copy", restart, restart, restart]);
+        assert!(report.to_string().contains(&format!("https://10.0.0.2:{port}/sql")), "{report}");
+        assert!(read("etc/router.toml").contains(&format!("listen_web = \"10.0.0.2:{port}\"")));
+        assert_eq!(read("etc/peers.toml").matches(&format!(":{port}\"")).count(), 1);
+        assert_eq!(read("systemd/sextant-router.service").contains("CAP_NET_BIND_SERVICE"), is_privileged);
+        assert!(!read("systemd/sextant-engine.service").contains("CAP_NET_BIND_SERVICE"));
+    }
+}
+
+#[test]
+fn the_files_of_the_rules_reach_the_engines() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let write = |name: &str, text: &str| fs::write(dir.path().join(name), text).expect("written");
+    let read =
+        |host: &str, name: &str| fs::read_to_string(dir.path().join(format!("hosts/{host}/etc/{name}"))).ok();
+    let text = THREE.replace("\"c\"", "\"c\", roles = ['meta', 'segment']");
+    let rules = |keys: &str| {
+        format!(
+            "hostssl all +apps all jwt issuer=https://id.example.com audience=db jwks_file={keys} map=sso\n\
+             hostssl all all all ldap ldapserver=dir.example.com ldapprefix=\"uid=\" ldaptls=1 ldapcafile=/etc/ssl/dir.pem\n"
+        )
+    };
+    let assert_refused = |cause: &str| {
+        let refusal = plan_into(dir.path(), &text).expect_err(cause);
+        assert!(refusal.contains("line 1") && refusal.contains(cause), "{refusal}");
+    };
+    plan_into(dir.path(), &text).expect("planned");
+    assert_eq!(read("db1", "pg_ident.conf"), None);
+
+    write("pg_hba.conf", &rules("keys.json"));
+    assert_refused("keys.json does not exist");
+    write("keys.json", "first");
+    assert_refused("pg_ident.conf does not exist");
+    write("pg_ident.conf", "sso alice app\n");
+    plan_into(dir.path(), &text).expect("planned");
+    assert_eq!(read("db1", "pg_ident.conf").as_deref(), Some("sso alice app\n"));
+    assert_eq!((read("db2", "keys.json").as_deref(), read("db3", "keys.json")), (Some("first"), None));
+
+    // An engine must read new keys also if another service of its host restarts.
+    write("keys.json", "second");
+    let report = plan_into(dir.path(), &format!("{text}web_port = 8443\n")).expect("planned");
+    let (restart, reload) = ("restart sextant-router`", "reload sextant-engine`");
+    assert_steps(&report.steps, &["Copy", restart, restart, reload, reload]);
+
+    for name in ["superuser-password", "plan.json", "engine.toml", "certs/ca.crt", "../keys.json"] {
+        write("pg_hba.conf", &rules(name));
+        assert_refused("cannot distribute");
     }
 }

@@ -58,7 +58,8 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
                 format!("router: {writer} for read-write clients, {reader} for read-only clients\n")
             });
             let url = postgres_url(layout);
-            print_line(&format!("ready: {url}\n{router}stop:  sextant dev stop --data {dir}"));
+            let http = file.web_url.map_or_else(String::new, |url| format!("http:  {url}\n"));
+            print_line(&format!("ready: {url}\n{router}{http}stop:  sextant dev stop --data {dir}"));
             return Ok(());
         }
         sleep(POLL_INTERVAL).await;
@@ -93,7 +94,7 @@ async fn wait_until_router_has_replicas(file: &ClusterFile) {
     let deadline = Instant::now() + ROUTING_TIMEOUT;
     while Instant::now() < deadline {
         let health = http_get::health(&router.http.to_string(), PROBE_TIMEOUT).await.unwrap_or_default();
-        let listed = health["replicas"].as_array().into_iter().flatten();
+        let listed = health["detail"]["replicas"].as_array().into_iter().flatten();
         if listed.filter(|replica| replica["lag_ms"].is_number()).count() >= replicas {
             return;
         }

@@ -9,6 +9,7 @@
 //! | `N+10`, `N+20` | SQL of the router, for clients that write and for those that read; `N+30` is its `/metrics` and `/health` |
 //! | `N+11` to `N+13` | metadata processes 1 to 3 |
 //! | `N+14` to `N+19` | SQL of the replicas from the tenth on; `N+24` to `N+29` are their `/metrics` and `/health` |
+//! | `N+29` | SQL over HTTP and WebSocket, which moves to a free port if there is a 15th replica |
 //! | `N+21` to `N+23` | the metadata processes' `/metrics` and `/health` |
 //! | `N+31` to `N+39` | storage nodes 1 to 6, and spare nodes 7 to 9 |
 //! | `N+40` | the controller: the console and the HTTP API |
@@ -52,6 +53,7 @@ const STORAGE_HTTP: u16 = 40;
 const ENGINE_HTTP: u16 = 50;
 const ROUTER: u16 = 10;
 const ROUTER_READER: u16 = 20;
+const WEB: u16 = 29;
 const ROUTER_HTTP: u16 = 30;
 const CONTROLLER_HTTP: u16 = 40;
 
@@ -249,6 +251,11 @@ impl Layout {
     /// Returns the first engine's SQL address.
     pub(crate) fn sql(&self) -> SocketAddr {
         loopback(self.base_port)
+    }
+
+    /// Returns the usual address for SQL over HTTP and WebSocket.
+    pub(crate) fn web(&self) -> SocketAddr {
+        loopback(self.base_port + WEB)
     }
 
     /// Returns the router's writer and reader addresses, if there is a router.

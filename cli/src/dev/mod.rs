@@ -126,6 +126,9 @@ struct Start {
     /// volume. See `sextant region`
     #[arg(long, value_name = "DIR")]
     follow: Option<PathBuf>,
+    /// Origins of web pages that may send SQL over HTTP, such as `http://localhost:3000`, separated by commas.
+    #[arg(long, value_name = "ORIGIN", value_delimiter = ',', value_parser = crate::roles::router::web_origin)]
+    web_origins: Vec<String>,
     /// Do not restart processes that exit; for tests and post-mortems.
     #[arg(long)]
     no_restart: bool,
@@ -153,6 +156,8 @@ pub(crate) struct SupervisorOptions {
     by_load: bool,
     /// Folder of the cluster that a new volume follows.
     follow: Option<PathBuf>,
+    /// Origins of web pages that may send SQL over HTTP.
+    web_origins: Vec<String>,
     /// Log filter for every process.
     log: Option<String>,
     /// Log format for every process.
@@ -166,6 +171,7 @@ impl SupervisorOptions {
             restart,
             by_load: false,
             follow: None,
+            web_origins: Vec::new(),
             log: logs.log.clone(),
             log_format: logs.log_format,
         }
@@ -314,6 +320,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         restart: !start.no_restart,
         by_load: by_load.is_some(),
         follow,
+        web_origins: start.web_origins.clone(),
         log: logs.log,
         log_format: logs.log_format,
     };

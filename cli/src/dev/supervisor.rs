@@ -25,6 +25,7 @@ mod controller;
 mod registry;
 mod scaling;
 mod stop;
+mod web;
 
 /// How long to wait for a port to become free: the processes of a killed cluster take a moment to exit.
 const PORT_TIMEOUT: Duration = Duration::from_secs(3);
@@ -60,6 +61,7 @@ struct Supervisor<'a> {
     controller: Option<controller::ControllerThread>,
     /// Whether the replicas have been started.
     has_replicas: bool,
+    web: Option<web::WebPort>,
     scaling: Scaling,
     began: Instant,
     sql_watch: Option<JoinHandle<()>>,
@@ -113,6 +115,7 @@ pub(crate) async fn run<T>(
         failure: None,
         controller: None,
         has_replicas: false,
+        web: None,
         scaling: Scaling::default(),
         began: Instant::now(),
         sql_watch: None,
@@ -120,6 +123,8 @@ pub(crate) async fn run<T>(
         events,
     };
     if !supervisor.is_server() {
+        supervisor
+            .start_web(supervisor.layout.children.iter().any(|child| child.http == supervisor.layout.web()));
         supervisor.announce();
     }
     let handle = Handle { ready: supervisor.ready.subscribe(), layouts };
@@ -228,6 +233,12 @@ impl Supervisor<'_> {
     }
 
     fn start(&mut self, index: usize) -> Result<(), DevError> {
+        if self.web.as_ref().is_some_and(|web| web.address == self.children[index].spec.http) {
+            self.start_web(true);
+            self.web_url().iter().for_each(|url| {
+                print_line(&format!("the last replica needs the web port, so SQL over HTTP moves to {url}"))
+            });
+        }
         let child = &mut self.children[index];
         child
             .start(index, &self.layout, &self.wishes, self.exits.clone())
@@ -385,6 +396,7 @@ impl Supervisor<'_> {
         });
         let file = ClusterFile {
             postgres_url: postgres_url(&self.layout),
+            web_url: self.web_url(),
             base_port: self.layout.base_port,
             segments: self.layout.segments,
             encrypted: self.layout.encryption_key.is_some(),
@@ -427,11 +439,14 @@ impl Supervisor<'_> {
                 reader.port()
             )
         });
+        let http = self
+            .web_url()
+            .map_or_else(String::new, |url| format!("http   {url} for SQL, and /v2 for WebSocket\n  "));
         print_line(&format!(
             "Sextant: 3 metadata processes, {} storage nodes in 3 zones, 1 writer{}\n  \
              psql   psql -h 127.0.0.1 -p {port} -U postgres postgres\n  \
              url    {}\n  \
-             {router}\
+             {http}{router}\
              web    http://127.0.0.1:{}/ for the cluster, http://{}/ for branches\n  \
              ports  {port} SQL, {} its HTTP; {}-{} metadata, {}-{} HTTP; {}-{} storage, {}-{} HTTP\n  \
              data   {dir} (cluster.json lists every process)\n  \

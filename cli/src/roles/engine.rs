@@ -163,6 +163,10 @@ pub(crate) struct Options {
     /// connects as a superuser until a superuser has a password; after that, all clients need a password
     #[arg(long, value_name = "FILE")]
     hba_file: Option<PathBuf>,
+    /// User name maps for the rules with the option "map", in the format of PostgreSQL's pg_ident.conf; reloaded with the rules.
+    /// Default: pg_ident.conf in the folder of --hba-file
+    #[arg(long, value_name = "FILE")]
+    ident_file: Option<PathBuf>,
     /// File whose first line is the initial password of the superuser "postgres". Used only while no superuser has a password.
     /// Default: the environment variable SEXTANT_SUPERUSER_PASSWORD, if set
     #[arg(long, value_name = "FILE")]
@@ -217,6 +221,7 @@ impl Options {
             })
             .transpose()?;
         options.unix_socket = self.unix_socket.clone().or(file.unix_socket);
+        options.ident_file = self.ident_file.clone().or(file.ident_file);
         options.auto_conf_file = self.auto_conf_file.clone().or(file.auto_conf_file);
         let split = |key: &str, entries: [&Vec<String>; 2]| {
             let pair = |entry: &String| match entry.split_once('=') {

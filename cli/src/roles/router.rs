@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use serde::Deserialize;
 use sextant_node::{open_files, shutdown};
-use sextant_router::{PoolLimits, RouterConfig, RouterOptions, TlsFiles};
+use sextant_router::{PoolLimits, RouterConfig, RouterOptions, TlsFiles, WebOptions};
 
 use super::config_file::from_file;
 use super::shared_flags::{ConfigFile, HttpAddress, MetaAddresses};
@@ -28,6 +28,24 @@ pub(crate) struct Options {
     /// replica. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen_reader: Option<Address>,
+    /// Address for SQL over HTTP and WebSocket, as used by @neondatabase/serverless. Needs proxy_protocol, and ssl_cert_file for
+    /// clients on other hosts. Default: off
+    #[arg(long, value_name = "HOST:PORT")]
+    listen_web: Option<Address>,
+    /// Origin of the pages that may use listen_web from a browser, such as https://app.example.com, or * for all; repeat for each
+    /// origin (a list in the file). Default: none
+    #[arg(long, value_name = "ORIGIN", value_delimiter = ',')]
+    web_origins: Vec<String>,
+    /// Only a proxy can reach listen_web. It terminates TLS, and sets X-Forwarded-For and X-Forwarded-Proto. Default: off, so plain
+    /// HTTP is accepted only on loopback
+    #[arg(long)]
+    web_behind_proxy: bool,
+    /// Maximum size in bytes of an HTTP request's body, and of the rows in its response. Default 10485760 (10 MiB)
+    #[arg(long, value_name = "BYTES")]
+    web_body_bytes_max: Option<usize>,
+    /// Memory in bytes for all HTTP requests and responses together. Default 268435456 (256 MiB), or what the largest request needs
+    #[arg(long, value_name = "BYTES")]
+    web_memory_bytes: Option<usize>,
     #[command(flatten)]
     http: HttpAddress,
     #[command(flatten)]
@@ -61,7 +79,7 @@ pub(crate) struct Options {
     /// milliseconds
     #[arg(long, value_name = "MS")]
     lag_max_ms: Option<u64>,
-    /// Maximum number of concurrent clients on both ports together. Default 5000, each with two file descriptors; with pool_size
+    /// Maximum number of concurrent clients on all ports together. Default 5000, each with two file descriptors; with pool_size
     /// 20000, each with one
     #[arg(long, value_name = "CLIENTS")]
     connections_max: Option<usize>,
@@ -92,13 +110,74 @@ const POOLS: u64 = 8;
 /// The largest `pool_size`.
 const POOL_SIZE_MAX: usize = 10_000;
 
+/// The largest `web_body_bytes_max`.
+const WEB_BODY_BYTES_MAX: usize = 256 << 20;
+
+/// Checks an entry of `web_origins`, and returns it as browsers send it.
+pub(crate) fn web_origin(text: &str) -> Result<String, String> {
+    let origin = text.trim_end_matches('/').to_ascii_lowercase();
+    match origin.split_once("://") {
+        _ if origin == "*" => Ok(origin),
+        Some((scheme, host)) if !host.is_empty() && !host.contains(['/', '*']) => {
+            let default_port = if scheme == "https" { ":443" } else { ":80" };
+            Ok(origin.strip_suffix(default_port).unwrap_or(&origin).to_owned())
+        }
+        _ => Err(format!(
+            "\"{text}\" is not an origin: write it like https://app.example.com, without a path, or give * alone"
+        )),
+    }
+}
+
 impl Options {
+    fn web(&self, file: &Options) -> Result<Option<WebOptions>, RoleError> {
+        let wrong = |why: String| Err(RoleError::Wrong(why));
+        let origins = if self.web_origins.is_empty() { &file.web_origins } else { &self.web_origins };
+        let (body, memory) = (
+            self.web_body_bytes_max.or(file.web_body_bytes_max),
+            self.web_memory_bytes.or(file.web_memory_bytes),
+        );
+        let is_behind_proxy = self.web_behind_proxy || file.web_behind_proxy;
+        if self.listen_web.is_none() && file.listen_web.is_none() {
+            return match origins.is_empty() && !is_behind_proxy && body.or(memory).is_none() {
+                true => Ok(None),
+                false => wrong("a setting named web_... is set, so listen_web must be set too".to_owned()),
+            };
+        }
+        let mut web =
+            WebOptions::new(address(self.listen_web.clone(), file.listen_web.clone(), "listen_web")?);
+        web.origins = origins
+            .iter()
+            .map(|one| web_origin(one).map_err(|why| RoleError::Wrong(format!("web_origins: {why}"))))
+            .collect::<Result<_, _>>()?;
+        (web.is_behind_proxy, web.body_bytes_max) = (is_behind_proxy, body.unwrap_or(web.body_bytes_max));
+        web.memory_bytes = memory.unwrap_or(web.memory_bytes.max(web.memory_bytes_min()));
+        let has_certificate = self.ssl_cert_file.is_some() || file.ssl_cert_file.is_some();
+        match () {
+            () if !(self.proxy_protocol || file.proxy_protocol) => {
+                wrong("listen_web is set, so proxy_protocol must be set too".to_owned())
+            }
+            () if !(has_certificate || is_behind_proxy || web.listen.ip().is_loopback()) => wrong(
+                "listen_web is not on loopback, so ssl_cert_file or web_behind_proxy must be set too"
+                    .to_owned(),
+            ),
+            () if !(1024..=WEB_BODY_BYTES_MAX).contains(&web.body_bytes_max) => {
+                wrong(format!("web_body_bytes_max must be 1024 to {WEB_BODY_BYTES_MAX}"))
+            }
+            () if web.memory_bytes < web.memory_bytes_min() => wrong(format!(
+                "web_memory_bytes must be at least {} for this web_body_bytes_max",
+                web.memory_bytes_min()
+            )),
+            () => Ok(Some(web)),
+        }
+    }
+
     fn features(&self, file: &Options) -> Result<RouterOptions, RoleError> {
         let path = |of: fn(&Options) -> &Option<PathBuf>| of(self).clone().or_else(|| of(file).clone());
         let needs = |key: &str, other: &str| {
             Err(RoleError::Wrong(format!("{key} is set, so {other} must be set too")))
         };
         let mut features = RouterOptions::default();
+        features.web = self.web(file)?;
         features.serves_all_volumes = self.all_volumes || file.all_volumes;
         features.domain = self
             .domain

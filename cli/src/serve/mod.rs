@@ -7,6 +7,7 @@
 //! | [`sizes`] | divides the memory and the disk among the processes |
 //! | [`folder`] | finds, locks and resets the data folder, and keeps its state |
 //! | [`processes`] | the processes and their command lines |
+//! | [`web`] | the router's port for SQL over HTTP and WebSocket |
 //! | [`first_start`] | creates the superuser and the database, and runs the init scripts |
 //! | [`backup`] | checks the archive, restores from it, and fills it at a stop |
 //! | [`running`] | the start message, reloads and upkeep |
@@ -46,6 +47,7 @@ pub(crate) mod processes;
 mod running;
 mod settings;
 mod sizes;
+pub(crate) mod web;
 
 /// Programs such as Testcontainers wait for this line. As in the `postgres` image, a first start prints it twice.
 const READY_LINE: &str = "database system is ready to accept connections";

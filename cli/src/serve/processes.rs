@@ -16,6 +16,7 @@ use sextant_redo::SegmentLayout;
 use super::folder::{self, CERTS_DIR, Folder, HBA_FILE, PRIVATE_HBA_FILE, State, TOKEN_FILE};
 use super::settings::{AUTO_FILE, SOCKET_DIR, Settings};
 use super::sizes::{LOG_FILE_BYTES, NODES, Sizes};
+use super::web::WebPort;
 use super::{Serve, ServeError, file_error, os_user};
 use crate::certs;
 use crate::cluster_file::Role;
@@ -65,6 +66,7 @@ pub(super) struct Server {
     pub(super) settings: Settings,
     pub(super) sizes: Sizes,
     pub(super) listen: SocketAddr,
+    pub(super) web: Option<WebPort>,
     pub(super) socket_dir: PathBuf,
     pub(super) postgres_version: Option<PostgresVersion>,
 }
@@ -125,12 +127,17 @@ impl Server {
             if os_user::can_write(Path::new(SOCKET_DIR)) { SOCKET_DIR } else { "/tmp" }.into()
         });
         let socket_dir = std::path::absolute(&socket_dir).map_err(file_error("use", &socket_dir))?;
+        let web = WebPort::read(&dir).map_err(ServeError::Usage)?;
+        if let Some(web) = web {
+            web.check(port, state.base_port, settings.is_tls_off).map_err(ServeError::Usage)?;
+        }
         let server = Server {
             dir,
             state,
             settings,
             sizes,
             listen,
+            web,
             socket_dir,
             postgres_version: serve.postgres_version,
         };
@@ -171,6 +178,10 @@ impl Server {
 
     pub(super) fn hba_file(&self) -> PathBuf {
         self.settings.hba_file.clone().unwrap_or_else(|| self.dir.join(HBA_FILE))
+    }
+
+    fn ident_file(&self) -> PathBuf {
+        self.settings.ident_file.clone().unwrap_or_else(|| self.dir.join("pg_ident.conf"))
     }
 
     pub(super) fn archive(&self) -> String {
@@ -243,13 +254,15 @@ impl Server {
         };
         let token = self.dir.join(TOKEN_FILE);
         let further_node = |n| [31, 41].map(|first| (self.bound(first + n), "a storage node".to_owned()));
+        let web = self.web.filter(|_| roles.contains(&Role::Router));
+        let web = web.map(|web| (web.listen, "the router (listen_web)".to_owned()));
         let server = ServerProfile {
             arguments: roles
                 .iter()
                 .map(|role| (*role, self.command_line(*role, stage, &tls_dir).0))
                 .collect(),
             endpoint_arguments: self.endpoint_line(&tls_dir).0,
-            further_ports: (1..NODES).flat_map(further_node).collect(),
+            further_ports: (1..NODES).flat_map(further_node).chain(web).collect(),
             url: self.url(),
             socket_dir: self.socket_dir.clone(),
             http_token: std::fs::read_to_string(&token)
@@ -350,6 +363,7 @@ impl Server {
             ("config_file", text(&self.settings.config_file)),
             ("data_directory", text(&self.dir)),
             ("hba_file", text(&self.hba_file())),
+            ("ident_file", text(&self.ident_file())),
             ("listen_addresses", addresses),
             ("port", self.listen.port().to_string()),
             ("shared_buffers", (self.sizes.page_cache >> 13).min(1 << 29).to_string()),
@@ -367,7 +381,7 @@ impl Server {
 
     /// Adds the flags of an engine that the router's clients reach.
     fn add_client_flags(&self, line: &mut Line, tls_dir: &Path) {
-        line.path("--hba-file", self.hba_file());
+        line.path("--hba-file", self.hba_file()).path("--ident-file", self.ident_file());
         line.value("--archive", self.archive());
         let password = self.dir.join(folder::PASSWORD_FILE);
         if password.metadata().is_ok_and(|file| file.len() > 0) {

@@ -70,10 +70,14 @@ fn start_message(server: &Server) -> String {
         }
         _ => "While `sextant health` finds no problem, the loss of the disk loses at most a minute of them",
     };
+    let scheme = if server.settings.is_tls_off { "http" } else { "https" };
+    let http = server.web.map_or_else(String::new, |web| {
+        format!("http     {scheme}://{}/sql for SQL, and /v2 for WebSocket\n  ", web.listen)
+    });
     format!(
         "Sextant {version} on 1 host and 1 disk, with {memory} of memory\n  \
          clients  {url} (listening on {listen}, TLS {tls})\n  \
-         socket   {socket}\n  \
+         {http}socket   {socket}\n  \
          data     {dir}\n  \
          backups  {archive}\n  \
          Commits survive a crash or a power loss. {after_loss}.\n\

@@ -22,6 +22,7 @@ pub(super) struct Settings {
     pub(super) socket_dir: Option<PathBuf>,
     pub(super) page_cache: Option<u64>,
     pub(super) hba_file: Option<PathBuf>,
+    pub(super) ident_file: Option<PathBuf>,
     pub(super) is_tls_off: bool,
     /// The certificate for clients and its key.
     pub(super) certificate: Option<[PathBuf; 2]>,
@@ -90,6 +91,7 @@ impl Settings {
                 self.engine_flags.push(("--superuser-reserved-connections", number()?.to_string()));
             }
             "hba_file" => self.hba_file = Some(dir.join(value)),
+            "ident_file" => self.ident_file = Some(dir.join(value)),
             "ssl" => match value.to_lowercase().as_str() {
                 "on" | "true" | "t" | "yes" | "y" | "1" => {}
                 "off" | "false" | "f" | "no" | "n" | "0" => self.is_tls_off = true,

@@ -45,6 +45,8 @@
 //! | [`encrypted`] | storage nodes leave no plaintext on disk and require their key |
 //! | [`branching`] | clones, a rewind and its undo, and a restore after the cluster is gone |
 //! | [`branches`] | branches and their endpoints, through the commands, the HTTP API and the console |
+//! | [`identity_providers`], [`web`] | logins with tokens; SQL over HTTP and WebSocket |
+//! | [`read_routing`] | reads on replicas through the writer's port; LISTEN on a replica |
 //! | [`pooling`] | clients of a pool keep their own state, and see nothing of each other |
 //! | [`many_groups`] | a volume of hundreds of protection groups grows, reopens and is cloned in batches |
 //! | [`borders`] | page numbers, transaction IDs and LSNs pass 2^31, 2^32 and the end of 128 TiB |
@@ -97,6 +99,7 @@ mod fire;
 mod foreign;
 mod healing;
 mod health;
+mod identity_providers;
 mod kept_aging;
 mod kept_data;
 mod kept_encodings;
@@ -126,6 +129,7 @@ mod processes;
 mod prometheus;
 mod purge_holders;
 mod pushdown;
+mod read_routing;
 mod recovery;
 mod regions;
 mod replacing;
@@ -150,4 +154,5 @@ mod upgrading;
 mod values_layers;
 mod verify;
 mod volume_limits;
+mod web;
 mod writer_changes;

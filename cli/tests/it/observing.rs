@@ -23,7 +23,9 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_healthy_cluster_has_every_metric_panel_and_list() {
-    let mut cluster = Cluster::started();
+    let mut cluster = Cluster::new();
+    // The pool makes the cluster start a router, whose metrics some panels show.
+    cluster.start(&["--pool-size", "4"]);
     let prometheus = Prometheus::start(&cluster.data());
     let client = cluster.connect().await;
     client.batch_execute("CREATE TABLE t (id int PRIMARY KEY, a int); INSERT INTO t SELECT n, n FROM generate_series(1, 2000) n").await.expect("filled");

@@ -12,8 +12,6 @@ use sextant_testkit::cluster::Volume;
 use sextant_testkit::{DEADLINE, any_engine, by_tier, eventually, eventually_ok, signal};
 use tokio_postgres::Client;
 
-use crate::tenants::log_in;
-
 /// Repeats `query` until it returns `expected`.
 pub(crate) async fn until(client: &Client, query: &str, expected: &str) {
     eventually_ok(&format!("{query} returns {expected}"), async || {
@@ -61,14 +59,6 @@ async fn replicas_follow_the_writer_and_outlive_it() {
         ] {
             assert_eq!(text(replica, query).await, answer, "{query}");
         }
-    }
-
-    let warning = "LISTEN on a replica does not receive the writer's notifications";
-    for (port, expected) in [(volume.port(), None), (volume.port() + 1, Some(warning))] {
-        let (client, mut notices) = log_in(port, "postgres").await;
-        run(&client, "listen news").await;
-        assert_eq!(text(&client, "select pg_listening_channels()").await, "news");
-        assert_eq!(notices.try_recv().ok().as_deref(), expected);
     }
 
     // A transaction keeps its snapshot while the writer changes rows, vacuums them and recreates the table.

@@ -85,7 +85,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE OR REPLACE FUNCTION step(int, int) RETURNS int RETURN 0;
         ALTER FUNCTION old_name RENAME TO new_name; CREATE FUNCTION overloaded(int) RETURNS int RETURN 0;
         ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
-        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (capped(a) >= lowest() AND (SELECT current_user) = 'tenant');
+        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (capped(a) >= lowest() AND (SELECT current_user) = 'tenant'
+            AND coalesce(sextant_jwt_claims() ->> 'team', system_user, '') <> 'other');
         CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
         ALTER TABLE by_default ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_default USING (a <= highest());
         ALTER TABLE by_list ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_list USING (listed(a));

@@ -80,6 +80,13 @@ engine:
   replicas: 3
   # The contents of pg_hba.conf, for these engines and those of branches.
   hba: ""
+  # The contents of pg_ident.conf, which has the user name maps of those rules.
+  ident: ""
+  # The files that those rules name, such as a key set or a certificate authority, by names that end in .json, .jwks, .pem or .crt:
+  # --set-file 'engine.hbaFiles.keys\.json=keys.json'
+  hbaFiles: {}
+  # Replaces the three values above if the rules contain a password: a Secret with the key pg_hba.conf, and a key for each other file.
+  hbaSecret: ""
   config:
     cache_bytes: 2147483648
   resources:
@@ -105,6 +112,17 @@ router:
   service:
     type: ClusterIP
     annotations: {}
+  # SQL over HTTP and WebSocket. It needs tls.clientSecret or behindProxy, and up to 256 MiB more memory (config.web_memory_bytes).
+  web:
+    enabled: false
+    # The port of the Service. @neondatabase/serverless uses 443 by default.
+    servicePort: 443
+    # The origins of the pages that may connect from a browser, such as https://app.example.com, or "*".
+    origins: []
+    # A proxy terminates TLS, and sets X-Forwarded-For and X-Forwarded-Proto. The port is then in the internal Service NAME-web.
+    behindProxy: false
+    # The peers that the NetworkPolicy admits to the port; by default all. With behindProxy, it must select the proxy.
+    from: []
   config:
     # A client of an idle branch waits while its pod is scheduled and started.
     hold_ms: 60000
@@ -128,6 +146,8 @@ ports:
   engine: 5432
   write: 6432
   read: 6433
+  # The port of the pods for router.web.
+  web: 6435
   # /health and /metrics of every process, and the consoles.
   http: 8080
 

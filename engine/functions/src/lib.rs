@@ -8,6 +8,7 @@
 //! | `binder` | the interface to the binder, for functions such as `pg_get_viewdef` |
 //! | `attributes` | the columns of every kind of relation |
 //! | `common_type`, `defaults` | typing rules that the binder and the system views also use |
+//! | `placement` | which functions and system relations need the writer |
 //! | the others | one family of functions each |
 
 mod advisory;
@@ -27,6 +28,7 @@ mod large_objects;
 mod listings;
 mod objects;
 mod partition_condition;
+pub mod placement;
 mod privileges;
 pub mod procedures;
 mod random;

@@ -275,7 +275,15 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
     function!(stable "current_catalog", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
     function!(stable "current_user", [] -> NAME, |cx, _| role_name(cx, latest(cx.ctx)?.session().role)),
-    function!(stable "system_user", [] -> TEXT, |cx, _| Ok(cx.ctx.system_user().map_or(Datum::Null, Datum::text))),
+    function!(stable "system_user", [] -> TEXT, |cx, _| {
+        Ok(cx.ctx.login_identity().map_or(Datum::Null, |identity| Datum::text(identity.system_user.as_str())))
+    }),
+    function!(stable "sextant_jwt_claims", [] -> JSONB, |cx, _| {
+        match cx.ctx.login_identity().as_ref().and_then(|identity| identity.claims.as_deref()) {
+            Some(claims) => sextant_values::decode_text(claims, SqlType::JSONB, &cx.ctx.formatting(cx.ctx)),
+            None => Ok(Datum::Null),
+        }
+    }),
     function!(stable "sextant_postgres_version", [] -> INT4, |cx, _| {
         Ok(Datum::Int4(cx.catalog_snapshot()?.postgres_version().number().into()))
     }),

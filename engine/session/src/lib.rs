@@ -23,7 +23,9 @@ pub use database::statement_stats::StatementStatsTable;
 pub use encoding::CopyEncoding;
 pub use parse::{parse, parse_with_backslashes};
 pub use session::audit::{AuditTrail, AuditedChange, ChangeClass, failure_outcome as audited_failure};
-pub use session::host_rules::{HostRule, HostRuleColumns};
+pub use session::host_rules::{HostRule, HostRuleColumns, NameMapping};
+pub use session::login_identity::LoginIdentity;
+pub use session::placement::{NEEDS_WRITER_ROUTINE, OfferMode, WriterNeed, needs_writer};
 pub use session::privileges::{check_connect_privilege, checkpoint};
 pub use session::roles::{Identity, LoginInfo, lookup_login, resolve_identity};
 pub use session::server_interfaces::{

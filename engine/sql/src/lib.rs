@@ -79,11 +79,12 @@ pub use sextant_session::session::planner_switches::Rewrite;
 pub use sextant_session::{
     AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyErrorSkipping,
     CopyFormat, CopySpec, CursorInfo, CursorOptions, HostRule, HostRuleColumns, Identity, IsolationLevel,
-    LoginInfo, NestedExecute, Notice, NotifyChannels, OpenDatabase, ParsedStatement, PreparedInfo,
-    PreparedStatements, ReindexObjectKind, ReindexSpec, RowLocation, SessionContext, SessionInfo,
-    SessionSettings, SessionState, Sessions, SettingInfo, StatementKind, StatementStatsTable, TlsInfo,
-    TransactionModes, TransactionTimer, VacuumOptions, VacuumSpec, audited_failure, check_connect_privilege,
-    checkpoint, lookup_login, parse, parse_with_backslashes, resolve_identity,
+    LoginIdentity, LoginInfo, NEEDS_WRITER_ROUTINE, NameMapping, NestedExecute, Notice, NotifyChannels,
+    OfferMode, OpenDatabase, ParsedStatement, PreparedInfo, PreparedStatements, ReindexObjectKind,
+    ReindexSpec, RowLocation, SessionContext, SessionInfo, SessionSettings, SessionState, Sessions,
+    SettingInfo, StatementKind, StatementStatsTable, TlsInfo, TransactionModes, TransactionTimer,
+    VacuumOptions, VacuumSpec, audited_failure, check_connect_privilege, checkpoint, lookup_login,
+    needs_writer, parse, parse_with_backslashes, resolve_identity,
 };
 pub use sextant_session::{ServerLog, SessionTimes, SettingSource, StoredSetting};
 pub use vacuum::{vacuum, vacuum_with_options};

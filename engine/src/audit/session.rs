@@ -32,9 +32,13 @@ impl AuditTrail for SessionAudit {
             ChangeClass::Ddl => AuditClass::Ddl,
         };
         let (user, database) = self.activity.present_names(&self.user, &self.database);
+        let (user, role) = match self.activity.provided_identity() {
+            Some(identity) => (identity, change.role.or(Some(user))),
+            None => (user, change.role),
+        };
         self.trail.note(AuditRecord {
             user: Some(user),
-            role: change.role,
+            role,
             database: Some(database),
             address: Some(
                 self.activity.pooled_client().map_or(self.address, |client| client.ip().to_canonical()),

@@ -1,6 +1,7 @@
 //! Login grants, with which a router continues a client's session on another connection or engine.
 //!
-//! A grant names the role that a client has authenticated as, and the defaults that the role had then. Its key
+//! A grant names the role that a client has authenticated as, and the defaults that the role had then. A second
+//! line has the identity that a provider has given, so a session outlives its token. The grant's key
 //! is an HMAC under a secret of the volume, so every engine can check it. The router receives the key
 //! encrypted, and proves possession by answering a nonce.
 //!
@@ -11,7 +12,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sextant_sql::{Database, LoginInfo};
+use sextant_sql::{Database, LoginIdentity, LoginInfo};
 use sextant_values::password::{Key, hmac_sha256};
 use subtle::ConstantTimeEq;
 use tokio::sync::OnceCell;
@@ -21,7 +22,7 @@ use super::key_handoff;
 /// The role setting whose change revokes a role's grants.
 const GENERATION: &str = "sextant.login_generation";
 const READ_ONLY: &str = "default_transaction_read_only";
-/// The longest text of a grant. It must fit into a message before authentication.
+/// The longest first line of a grant. It must fit into a message before authentication.
 const TEXT_BYTES_MAX: usize = 9_000;
 /// How long a login waits for storage to deliver the secret. It then goes on without a grant.
 const SECRET_TIMEOUT: Duration = Duration::from_millis(400);
@@ -30,6 +31,36 @@ const SECRET_TIMEOUT: Duration = Duration::from_millis(400);
 struct Grant {
     role: u32,
     settings: Vec<(String, String)>,
+    #[serde(flatten)]
+    facts: LoginFacts,
+}
+
+/// What the clients that share a pooled connection must have in common, besides their role and its defaults. A grant of release 0.4.0
+/// has none of it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LoginFacts {
+    /// The database's OID. Its name may pass to another one.
+    pub(crate) database: u32,
+    /// SYSTEM_USER of a login without a provider, or an empty text for NULL.
+    pub(crate) system_user: Option<String>,
+}
+
+/// What a valid grant has kept of the original login.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Granted {
+    pub(super) settings: Vec<(String, String)>,
+    pub(super) identity: Option<LoginIdentity>,
+    pub(super) facts: LoginFacts,
+}
+
+/// Returns the text with which a router knows an identity. It has one line.
+pub(crate) fn encode_identity(identity: &LoginIdentity) -> String {
+    serde_json::json!([identity.system_user, identity.claims]).to_string()
+}
+
+pub(crate) fn decode_identity(text: &str) -> Option<LoginIdentity> {
+    serde_json::from_str(text).ok().map(|(system_user, claims)| LoginIdentity::new(system_user, claims))
 }
 
 /// The volume's secret, once it has been read.
@@ -74,25 +105,35 @@ impl Grantor {
     }
 
     /// Returns the value of the ParameterStatus that hands a grant to the router with this public key.
-    pub(crate) fn issue(&self, login: &LoginInfo, router_key: &str) -> Option<String> {
-        let text = text_of(login)?;
+    pub(crate) fn issue(
+        &self,
+        login: &LoginInfo,
+        identity: Option<&LoginIdentity>,
+        facts: LoginFacts,
+        router_key: &str,
+    ) -> Option<String> {
+        let text = text_of(login, identity, facts)?;
         let sealed = key_handoff::sealed(&self.key(login, text.as_bytes()), router_key)?;
         Some(format!("{text} {sealed}"))
     }
 
-    /// Checks a router's response to `nonce`. Returns the defaults of the original login.
-    pub(super) fn check(
-        &self,
-        login: &LoginInfo,
-        nonce: &[u8],
-        response: &[u8],
-    ) -> Option<Vec<(String, String)>> {
+    /// Checks a router's response to `nonce`.
+    pub(super) fn check(&self, login: &LoginInfo, nonce: &[u8], response: &[u8]) -> Option<Granted> {
         let (proof, text) = response.split_at_checked(size_of::<Key>())?;
         if !bool::from(hmac_sha256(&self.key(login, text), &[nonce]).as_slice().ct_eq(proof)) {
             return None;
         }
-        let grant: Grant = serde_json::from_slice(text).ok()?;
-        (grant.role == login.role).then_some(grant.settings)
+        let mut lines = std::str::from_utf8(text).ok()?.lines();
+        let grant: Grant = serde_json::from_str(lines.next()?).ok()?;
+        let identity = match lines.next() {
+            Some(line) => Some(decode_identity(line)?),
+            None => None,
+        };
+        (grant.role == login.role).then_some(Granted {
+            settings: grant.settings,
+            identity,
+            facts: grant.facts,
+        })
     }
 }
 
@@ -108,9 +149,10 @@ pub(super) fn has_other_access_mode(login: &LoginInfo, granted: &[(String, Strin
     is_read_only(&login.settings) != is_read_only(granted)
 }
 
-fn text_of(login: &LoginInfo) -> Option<String> {
-    let grant = Grant { role: login.role, settings: login.settings.clone() };
-    serde_json::to_string(&grant).ok().filter(|text| text.len() <= TEXT_BYTES_MAX)
+fn text_of(login: &LoginInfo, identity: Option<&LoginIdentity>, facts: LoginFacts) -> Option<String> {
+    let grant = Grant { role: login.role, settings: login.settings.clone(), facts };
+    let first = serde_json::to_string(&grant).ok().filter(|text| text.len() <= TEXT_BYTES_MAX)?;
+    Some([first].into_iter().chain(identity.map(encode_identity)).collect::<Vec<_>>().join("\n"))
 }
 
 #[cfg(test)]
@@ -148,11 +190,16 @@ mod tests {
         let grantor =
             |secret, host, database| Grantor::new(&[secret; 32], [127, 0, 0, host].into(), database);
         let (own, first) = (grantor(1, 1, "shop"), login(&[("work_mem", "1MB")]));
-        let text = text_of(&first).expect("a short text");
+        let identity = Some(LoginIdentity::new("jwt:ann".to_owned(), Some("{\"a\":\"\\n\"}".to_owned())));
+        let facts = LoginFacts { database: 5, system_user: None };
+        let text = text_of(&first, identity.as_ref(), facts.clone()).expect("a short text");
         let proof = hmac_sha256(&own.key(&first, text.as_bytes()), &[b"nonce"]);
         let response = [&proof, text.as_bytes()].concat();
         let altered = LoginInfo { password: Some("new".to_owned()), ..login(&[("work_mem", "2MB")]) };
-        assert_eq!(own.check(&altered, b"nonce", &response), Some(first.settings.clone()));
+        assert_eq!(
+            own.check(&altered, b"nonce", &response),
+            Some(Granted { settings: first.settings.clone(), identity, facts })
+        );
 
         for other in [grantor(2, 1, "shop"), grantor(1, 2, "shop"), grantor(1, 1, "bank")] {
             assert_eq!(other.check(&first, b"nonce", &response), None);

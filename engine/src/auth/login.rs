@@ -8,18 +8,19 @@ use std::time::{Duration, Instant};
 
 use bytes::{BufMut, Bytes};
 use sextant_node::router_protocol::GRANT_REQUEST;
+use sextant_node::sql_startup::SECRET_MESSAGE_BYTES_MAX;
 use sextant_sql::catalog::CatalogSnapshot;
-use sextant_sql::{Database, LoginInfo};
+use sextant_sql::{Database, LoginIdentity, LoginInfo};
 use sextant_values::password::{Key, Scram, Verifier, hmac_sha256, md5_hex};
 use sextant_values::{SqlError, SqlResult, now_micros};
 use subtle::ConstantTimeEq;
 
-use super::grant::{Grantor, has_other_access_mode};
-use super::proof::{Exchange, Proof};
+use super::grant::{Granted, Grantor, has_other_access_mode};
+use super::proof::{Exchange, Proof, Secret};
 use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
 use super::scram::Mechanism;
 use super::{Authenticator, metrics, needs_passwords, os_user, scram, tls};
-use crate::session::{Failure, codes};
+use crate::session::{Failure, codes, report};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
 
@@ -38,6 +39,8 @@ pub(crate) struct LoginRequest<'a> {
     pub(crate) peer: SocketAddr,
     /// Whether the client's connection to the trusted proxy is encrypted.
     pub(crate) encrypted: bool,
+    /// The name of the engine's volume.
+    pub(crate) volume: &'a str,
     /// The checker of the grant that a trusted router offers.
     pub(crate) grantor: Option<Grantor>,
 }
@@ -49,8 +52,10 @@ pub(crate) struct Authenticated {
     pub(crate) client_key: Option<Key>,
     /// Whether a grant has replaced the password.
     pub(crate) is_resumed: bool,
-    /// The value of SYSTEM_USER, unless the client was trusted.
-    pub(crate) system_user: Option<String>,
+    /// Who the client has proved to be, unless it was trusted.
+    pub(crate) identity: Option<LoginIdentity>,
+    /// Whether a provider has given that identity, so that the clients of one role differ.
+    pub(crate) has_own_identity: bool,
 }
 
 /// The reason for a failed login, for the log and metrics.
@@ -66,10 +71,17 @@ pub(super) enum LoginFailure {
     Certificate,
     TooManyTries,
     Protocol,
+    Token,
+    Directory,
+    Provider,
+    NameMap,
+    Unencrypted,
+    /// An OAuth client has only asked where to get a token. This is neither logged nor counted.
+    Discovery,
 }
 
 impl LoginFailure {
-    pub(super) const ALL: [LoginFailure; 10] = [
+    pub(super) const ALL: [LoginFailure; 15] = [
         LoginFailure::Rules,
         LoginFailure::NoRole,
         LoginFailure::NoLogin,
@@ -80,6 +92,11 @@ impl LoginFailure {
         LoginFailure::Certificate,
         LoginFailure::TooManyTries,
         LoginFailure::Protocol,
+        LoginFailure::Token,
+        LoginFailure::Directory,
+        LoginFailure::Provider,
+        LoginFailure::NameMap,
+        LoginFailure::Unencrypted,
     ];
 
     /// Returns the metric label.
@@ -95,6 +112,11 @@ impl LoginFailure {
             LoginFailure::Certificate => "certificate",
             LoginFailure::TooManyTries => "too_many_tries",
             LoginFailure::Protocol => "protocol",
+            LoginFailure::Token | LoginFailure::Discovery => "token",
+            LoginFailure::Directory => "directory",
+            LoginFailure::Provider => "provider_unavailable",
+            LoginFailure::NameMap => "name_map",
+            LoginFailure::Unencrypted => "unencrypted",
         }
     }
 
@@ -113,15 +135,22 @@ impl LoginFailure {
             LoginFailure::Certificate => "the client certificate is missing or names another user",
             LoginFailure::TooManyTries => "too many failed logins from this address",
             LoginFailure::Protocol => "the client violated the protocol",
+            LoginFailure::Token | LoginFailure::Discovery => "the token is not valid",
+            LoginFailure::Directory => "the LDAP server has refused the user or the password",
+            LoginFailure::Provider => "the identity provider or directory could not be asked",
+            LoginFailure::NameMap => "the token's identity may not use this role",
+            LoginFailure::Unencrypted => "the method needs an encrypted connection",
         }
     }
 }
 
 /// The reason why authentication ended early.
-enum Stop {
+pub(super) enum Stop {
     /// The client disconnected, as psql does to prompt for a password.
     Gone,
     Refused(LoginFailure, SqlError),
+    /// A refusal with details for the log.
+    Explained(LoginFailure, String, SqlError),
     Wire(Failure),
 }
 
@@ -175,18 +204,24 @@ impl Authenticator {
         claim: LoginRequest<'_>,
         database: &Database,
     ) -> Result<Option<Authenticated>, Failure> {
-        match self.converse(wire, claim, database).await {
-            Ok(admitted) => Ok(Some(admitted)),
-            Err(Stop::Gone) => Ok(None),
-            Err(Stop::Wire(failure)) => Err(failure),
-            Err(Stop::Refused(why, error)) => {
-                metrics::FAILURES.with_label_values(&[why.label()]).inc();
-                let LoginRequest { user, database, peer, .. } = claim;
-                tracing::warn!(target: "audit", %peer, ?user, ?database, "login failed: {}", why.text());
-                self.trail.refused_login(peer.ip().to_canonical(), user, database, why.text());
-                Err(Failure::Fatal(error))
+        let (why, reason, error) = match self.converse(wire, claim, database).await {
+            Ok(admitted) => return Ok(Some(admitted)),
+            Err(Stop::Gone) => return Ok(None),
+            Err(Stop::Wire(failure)) => return Err(failure),
+            Err(Stop::Explained(LoginFailure::Discovery, _, error)) => {
+                report::write_unreported_error(&mut wire.out, "FATAL", &error);
+                return Ok(wire.flush().await.map(|()| None)?);
             }
-        }
+            Err(Stop::Refused(why, error)) => (why, why.text().to_owned(), error),
+            Err(Stop::Explained(why, detail, error)) => {
+                (why, format!("{}: {}", why.text(), detail.replace(char::is_control, " ")), error)
+            }
+        };
+        metrics::FAILURES.with_label_values(&[why.label()]).inc();
+        let LoginRequest { user, database, peer, .. } = claim;
+        tracing::warn!(target: "audit", %peer, ?user, ?database, "login failed: {reason}");
+        self.trail.refused_login(peer.ip().to_canonical(), user, database, &reason);
+        Err(Failure::Fatal(error))
     }
 
     async fn converse(
@@ -197,37 +232,41 @@ impl Authenticator {
     ) -> Result<Authenticated, Stop> {
         let login = sextant_sql::lookup_login(database, claim.user, claim.database)?;
         let address = claim.peer.ip().to_canonical();
-        let rules = self.rules.read().clone();
+        let policy = self.policy.read().clone();
         // Without configured authentication, any client may connect under any user name.
-        let is_open = rules.is_none() && !needs_passwords(database);
-        let mut used = if is_open { Method::Trust } else { Method::Scram };
-        let Proof { password, certificate } = match rules {
-            None if is_open => Proof { password: None, certificate: ClientCertificate::Any },
-            None => Proof { password: Some(Exchange::Md5OrScram), certificate: ClientCertificate::Any },
-            Some(rules) => {
-                let (is_local, uid) =
-                    (wire.is_local(), wire.peer_credentials().and_then(os_user::vouched_for));
-                let encrypted = wire.is_encrypted() || claim.encrypted;
-                let caller =
-                    ConnectionAttempt { user: claim.user, database: claim.database, address, encrypted };
-                let rule = {
-                    let view = database.catalog.view(None);
-                    let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
-                    match is_local {
-                        true => rules.find_local(&caller, uid.is_some_and(os_user::is_owner), &world),
-                        false => rules.find(&caller, &world),
-                    }
-                };
-                let refusal =
-                    |by_a_rule| Stop::Refused(LoginFailure::Rules, rejected(&caller, is_local, by_a_rule));
-                let rule = rule.ok_or_else(|| refusal(false))?;
-                used = rule.method;
-                match rule.method {
-                    Method::Peer => check_peer(uid, claim.user).await?,
-                    method => Proof::required_by(method, rule.certificate).ok_or_else(|| refusal(true))?,
-                }
-            }
+        let is_open = policy.is_none() && !needs_passwords(database);
+        let view = database.catalog.view(None);
+        let world = HbaContext { view: &view, role: login.is_role.then_some(login.role) };
+        let (is_local, uid) = (wire.is_local(), wire.peer_credentials().and_then(os_user::vouched_for));
+        let encrypted = wire.is_encrypted() || claim.encrypted;
+        let caller = ConnectionAttempt { user: claim.user, database: claim.database, address, encrypted };
+        let refusal = |by_a_rule| Stop::Refused(LoginFailure::Rules, rejected(&caller, is_local, by_a_rule));
+        let rule = policy.as_ref().map(|policy| match is_local {
+            true => policy.rules.find_local(&caller, uid.is_some_and(os_user::is_owner), &world),
+            false => policy.rules.find(&caller, &world),
+        });
+        let rule = rule.map(|found| found.ok_or_else(|| refusal(false))).transpose()?;
+        let map = rule.and_then(|rule| rule.map.as_deref());
+        let may_log_in = |name: &str| {
+            policy.as_ref().is_some_and(|policy| policy.maps.admits(map, name, claim.user, &world))
         };
+        // The name that the method proves.
+        let mut name = claim.user.to_owned();
+        let Proof { secret: wanted, certificate } = match rule {
+            None if is_open => Proof::NOTHING,
+            None => Proof { secret: Secret::Password(Exchange::Md5OrScram), ..Proof::NOTHING },
+            Some(rule) if rule.method == Method::Peer => {
+                name = peer_name(uid).await.filter(|name| may_log_in(name)).ok_or_else(|| {
+                    refused(
+                        LoginFailure::Rules,
+                        format!("Peer authentication failed for user \"{}\"", claim.user),
+                    )
+                })?;
+                Proof::NOTHING
+            }
+            Some(rule) => Proof::required_by(rule).ok_or_else(|| refusal(true))?,
+        };
+        let used = rule.map_or(if is_open { Method::Trust } else { Method::Scram }, |rule| rule.method);
         if certificate != ClientCertificate::Any && wire.client_certificate().is_none() {
             let error =
                 SqlError::new(codes::INVALID_AUTHORIZATION, "connection requires a valid client certificate");
@@ -238,24 +277,34 @@ impl Authenticator {
             ));
         }
         // After an invalid grant, the login goes on as if none had been offered.
-        let granted_settings = match claim.grantor {
+        let granted = match claim.grantor {
             Some(grantor) => check_grant(wire, grantor, &login).await?,
             None => None,
         };
-        let is_resumed = granted_settings.is_some();
-        let client_key = match password {
-            None => None,
-            Some(_) if is_resumed => None,
-            Some(exchange) => {
+        let is_resumed = granted.is_some();
+        let granted_user = granted.as_ref().and_then(|one| one.facts.system_user.clone());
+        let (granted_settings, mut identity) =
+            granted.map_or((None, None), |one| (Some(one.settings), one.identity));
+        let mut client_key = None;
+        match wanted {
+            Secret::None => {}
+            _ if is_resumed => {}
+            Secret::Password(exchange) => {
                 let secret = secret(database).unwrap_or(self.secret);
-                self.check_password(wire, exchange, &login, address, secret).await?
+                client_key = self.check_password(wire, exchange, &login, address, secret).await?;
             }
-        };
-        let named =
-            || wire.client_certificate().and_then(tls::common_name).is_some_and(|name| name == claim.user);
-        if certificate == ClientCertificate::Named && !named() {
-            let message = format!("certificate authentication failed for user \"{}\"", claim.user);
-            return Err(refused(LoginFailure::Certificate, message));
+            Secret::Provider(provider) => {
+                identity = Some(Box::pin(self.ask_provider(wire, provider, &claim, &may_log_in)).await?);
+            }
+        }
+        if certificate == ClientCertificate::Named {
+            let named = wire.client_certificate().and_then(tls::common_name).filter(|name| may_log_in(name));
+            name = named.ok_or_else(|| {
+                refused(
+                    LoginFailure::Certificate,
+                    format!("certificate authentication failed for user \"{}\"", claim.user),
+                )
+            })?;
         }
         // The client may have paused during the exchange, while its role was altered or dropped.
         let proved_role = login.is_role.then_some(login.role);
@@ -278,24 +327,32 @@ impl Authenticator {
             Method::Certificate => Some("cert:CN="),
             Method::Peer => Some("peer:"),
         };
-        Ok(Authenticated {
-            login,
-            client_key,
-            is_resumed,
-            system_user: prefix.map(|prefix| format!("{prefix}{}", claim.user)),
-        })
+        let has_own_identity = identity.is_some();
+        let system_user =
+            granted_user.or_else(|| Some(format!("{}{name}", prefix?))).filter(|user| !user.is_empty());
+        let identity = identity.or_else(|| Some(LoginIdentity::new(system_user?, None)));
+        Ok(Authenticated { login, client_key, is_resumed, identity, has_own_identity })
     }
 
-    /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.
-    async fn turn(&self, address: IpAddr, user: &str) -> Option<Duration> {
+    /// Returns how long to delay the rejection of a wrong password. Fails if too many attempts are already being delayed.
+    pub(super) async fn turn(&self, address: IpAddr, user: &str) -> Result<Duration, Stop> {
         for _ in 0..POLLS_MAX {
             let wait = self.tries.lock().wait(address, user, self.opened.elapsed());
-            if wait.is_some() {
-                return wait;
+            if let Some(wait) = wait {
+                return Ok(wait);
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        None
+        let message = format!("too many failed logins as user \"{user}\" from this address");
+        let error = SqlError::new(codes::TOO_MANY_CONNECTIONS, message).hint("Wait a minute, and try again.");
+        Err(Stop::Refused(LoginFailure::TooManyTries, error))
+    }
+
+    /// Counts a failed guess. Only failures are delayed, so a client with the correct password never waits, even if it shares an
+    /// attacker's address.
+    pub(super) async fn delay_failure(&self, address: IpAddr, user: &str, wait: Duration) {
+        self.tries.lock().failed(address, user, self.opened.elapsed());
+        tokio::time::sleep(wait).await;
     }
 
     async fn check_password(
@@ -307,16 +364,7 @@ impl Authenticator {
         secret: Key,
     ) -> Result<Option<Key>, Stop> {
         let began = Instant::now();
-        let Some(wait) = self.turn(address, &login.name).await else {
-            let error = SqlError::new(
-                codes::TOO_MANY_CONNECTIONS,
-                format!("too many failed logins as user \"{}\" from this address", login.name),
-            );
-            return Err(Stop::Refused(
-                LoginFailure::TooManyTries,
-                error.hint("Wait a minute, and try again."),
-            ));
-        };
+        let wait = self.turn(address, &login.name).await?;
         let known = verifier(login, exchange);
         let stand_in = scram::mock_verifier(&secret, &login.name);
         // A password check returns `Some` if the password is correct. The inner option is the client key, which only SCRAM
@@ -344,9 +392,7 @@ impl Authenticator {
             self.tries.lock().succeeded(address, &login.name);
             return Ok(client_key);
         }
-        self.tries.lock().failed(address, &login.name, self.opened.elapsed());
-        // Only failures are delayed, so a client with the correct password never waits, even if it shares an attacker's address.
-        tokio::time::sleep(wait.saturating_sub(began.elapsed())).await;
+        self.delay_failure(address, &login.name, wait.saturating_sub(began.elapsed())).await;
         let message = format!("password authentication failed for user \"{}\"", login.name);
         Err(Stop::Refused(why, SqlError::new(codes::INVALID_PASSWORD, message)))
     }
@@ -379,13 +425,9 @@ fn refused(why: LoginFailure, message: impl Into<String>) -> Stop {
     Stop::Refused(why, SqlError::new(codes::INVALID_AUTHORIZATION, message))
 }
 
-/// Checks that the client's user in the operating system has the name of the role. The client need show nothing more.
-async fn check_peer(uid: Option<u32>, role: &str) -> Result<Proof, Stop> {
-    let name = tokio::task::spawn_blocking(move || os_user::name_of(uid?)).await.ok().flatten();
-    match name.as_deref() == Some(role) {
-        true => Ok(Proof { password: None, certificate: ClientCertificate::Any }),
-        false => Err(refused(LoginFailure::Rules, format!("Peer authentication failed for user \"{role}\""))),
-    }
+/// Returns the name of the client's user in the operating system.
+async fn peer_name(uid: Option<u32>) -> Option<String> {
+    tokio::task::spawn_blocking(move || os_user::name_of(uid?)).await.ok().flatten()
 }
 
 /// Returns the pg_hba.conf rejection error, in PostgreSQL's wording so that users can search for it.
@@ -399,7 +441,7 @@ fn rejected(caller: &ConnectionAttempt<'_>, is_local: bool, by_a_rule: bool) -> 
 }
 
 /// Reads the client's next authentication response.
-async fn answer(wire: &mut Wire, expected: &str) -> Result<Bytes, Stop> {
+pub(super) async fn answer(wire: &mut Wire, expected: &str) -> Result<Bytes, Stop> {
     wire.flush().await?;
     match wire.next().await? {
         None => Err(Stop::Gone),
@@ -410,12 +452,12 @@ async fn answer(wire: &mut Wire, expected: &str) -> Result<Bytes, Stop> {
     }
 }
 
-fn violation(message: impl Into<String>) -> SqlError {
+pub(super) fn violation(message: impl Into<String>) -> SqlError {
     SqlError::new(codes::PROTOCOL_VIOLATION, message)
 }
 
 /// Parses the text of a password message.
-fn password(body: &Bytes) -> SqlResult<&str> {
+pub(super) fn password(body: &Bytes) -> SqlResult<&str> {
     let mut cursor = Cursor::new(body);
     let text = cursor.string().and_then(|text| cursor.expect_end().map(|()| text));
     match text {
@@ -424,12 +466,9 @@ fn password(body: &Bytes) -> SqlResult<&str> {
     }
 }
 
-/// Asks a router for its grant. Returns the defaults of the original login if the grant is valid.
-async fn check_grant(
-    wire: &mut Wire,
-    grantor: Grantor,
-    login: &LoginInfo,
-) -> Result<Option<Vec<(String, String)>>, Stop> {
+/// Asks a router for its grant. Returns what the original login had if the grant is valid.
+async fn check_grant(wire: &mut Wire, grantor: Grantor, login: &LoginInfo) -> Result<Option<Granted>, Stop> {
+    wire.set_max_frame_bytes(SECRET_MESSAGE_BYTES_MAX);
     let nonce: [u8; 18] = random_bytes()?;
     backend::message(&mut wire.out, b'R', |out| {
         out.put_i32(GRANT_REQUEST);
@@ -467,18 +506,19 @@ async fn in_clear(
     compared.map_err(|error| SqlError::internal(format!("could not verify the password: {error}")).into())
 }
 
-/// Runs the SCRAM exchange. Returns the client key if the password is correct.
-async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
-    let binding = wire.channel_binding().map(<[u8]>::to_vec);
-    let offered = Mechanism::offered(binding.as_deref());
-    backend::authentication_sasl(&mut wire.out, offered.iter().map(|mechanism| mechanism.name()));
+/// Offers SASL mechanisms. Returns the position of the chosen one, and the client's first message.
+pub(super) async fn first_sasl_message(
+    wire: &mut Wire,
+    offered: &[&'static str],
+) -> Result<(usize, Bytes), Stop> {
+    backend::authentication_sasl(&mut wire.out, offered.iter().copied());
     let body = answer(wire, "SASL").await?;
     let malformed = |_| violation("invalid SASL response");
     let mut cursor = Cursor::new(&body);
     let name = cursor.string().map_err(malformed)?;
-    let chosen = offered.iter().find(|mechanism| mechanism.name() == name);
-    let mechanism =
-        *chosen.ok_or_else(|| violation("client selected an invalid SASL authentication mechanism"))?;
+    let chosen = offered.iter().position(|one| *one == name);
+    let chosen =
+        chosen.ok_or_else(|| violation("client selected an invalid SASL authentication mechanism"))?;
     let first = match cursor.i32().map_err(malformed)? {
         // The client sent no initial response and waits for an empty challenge.
         -1 => {
@@ -487,6 +527,16 @@ async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
         }
         len => Bytes::copy_from_slice(cursor.take(len.try_into().unwrap_or(usize::MAX)).map_err(malformed)?),
     };
+    Ok((chosen, first))
+}
+
+/// Runs the SCRAM exchange. Returns the client key if the password is correct.
+async fn sasl(wire: &mut Wire, verifier: Scram) -> Result<Option<Key>, Stop> {
+    let binding = wire.channel_binding().map(<[u8]>::to_vec);
+    let offered = Mechanism::offered(binding.as_deref());
+    let names: Vec<&str> = offered.iter().map(|mechanism| mechanism.name()).collect();
+    let (chosen, first) = first_sasl_message(wire, &names).await?;
+    let mechanism = offered[chosen];
     let (challenge, text) = scram::begin(mechanism, binding.as_deref(), &first, verifier, random_bytes()?)?;
     backend::authentication_sasl_continue(&mut wire.out, &text);
     let last = answer(wire, "SASL").await?;

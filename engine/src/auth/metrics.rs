@@ -3,7 +3,10 @@
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use prometheus::{IntCounterVec, IntGauge, Opts, register_int_counter_vec, register_int_gauge};
+use prometheus::{
+    Histogram, IntCounterVec, IntGauge, Opts, register_histogram, register_int_counter_vec,
+    register_int_gauge,
+};
 
 use super::login::LoginFailure;
 
@@ -22,6 +25,27 @@ pub(crate) static HANDSHAKES: LazyLock<IntCounterVec> = LazyLock::new(|| {
     register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
 });
 
+pub(super) static PROVIDER_LOGINS: LazyLock<IntCounterVec> = LazyLock::new(|| {
+    let opts = Opts::new(
+        "sextant_sql_provider_logins_total",
+        "Successful logins with a token or an LDAP password, by method",
+    );
+    register_int_counter_vec!(opts, &["method"]).expect("registered once")
+});
+
+pub(super) static KEY_LOADS: LazyLock<IntCounterVec> = LazyLock::new(|| {
+    let opts = Opts::new(
+        "sextant_sql_token_key_loads_total",
+        "Attempts to load the keys of token issuers, by outcome: done or failed",
+    );
+    register_int_counter_vec!(opts, &["outcome"]).expect("registered once")
+});
+
+pub(super) static DIRECTORY_SECONDS: LazyLock<Histogram> = LazyLock::new(|| {
+    register_histogram!("sextant_sql_ldap_seconds", "Time that a login waited for LDAP servers")
+        .expect("registered once")
+});
+
 static CERTIFICATE_ENDS: LazyLock<IntGauge> = LazyLock::new(|| {
     register_int_gauge!(
         "sextant_sql_tls_certificate_end_seconds",
@@ -36,7 +60,12 @@ pub(crate) fn register() {
     LoginFailure::ALL.iter().for_each(|why| _ = FAILURES.with_label_values(&[why.label()]));
     for outcome in ["done", "failed"] {
         HANDSHAKES.with_label_values(&[outcome]);
+        KEY_LOADS.with_label_values(&[outcome]);
     }
+    for method in ["jwt", "oauth", "ldap"] {
+        PROVIDER_LOGINS.with_label_values(&[method]);
+    }
+    LazyLock::force(&DIRECTORY_SECONDS);
 }
 
 /// Publishes the expiry time of the server certificate.

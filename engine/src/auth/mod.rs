@@ -4,6 +4,10 @@
 //! | --- | --- |
 //! | this one | holds and reloads the current rules and certificates |
 //! | [`rules`] | pg_hba.conf rules |
+//! | `policy` | reads the rules and the user name maps |
+//! | `providers` | the exchanges of `jwt`, `oauth` and `ldap` |
+//! | `token`, `bearer`, `key_cache` | validates tokens; OAuth's messages; the keys of issuers |
+//! | `ldap`, `outside` | asks a directory; verifies other servers |
 //! | `login` | the authentication exchange |
 //! | `proof` | what each authentication method asks of a client |
 //! | `os_user` | the users behind the clients of the Unix-domain socket |
@@ -17,16 +21,23 @@
 //! Invariants: without rules and passwords, every client is accepted as a superuser. Once a superuser has a password, every client
 //! needs one. Reloading invalid files changes nothing. New rules and certificates do not affect open sessions.
 
+mod bearer;
 pub(crate) mod grant;
+mod key_cache;
 pub(crate) mod key_handoff;
+mod ldap;
 mod login;
 mod metrics;
 mod os_user;
+mod outside;
+mod policy;
 mod proof;
+mod providers;
 pub mod rules;
 pub mod scram;
 mod throttle;
 pub mod tls;
+mod token;
 
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -34,16 +45,19 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+pub use bearer::parse_bearer_message;
+use key_cache::KeyCache;
 pub(crate) use login::{Authenticated, LoginRequest};
 pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
-use rules::{ClientCertificate, ConnectionType, Network, Rules};
+use policy::Policy;
+use rules::Network;
 use sextant_node::certificate_expiry::{Purpose, record_loaded};
 use sextant_node::conditions::{self, Kind};
 use sextant_node::pem;
 use sextant_node::pem::FileStamp;
 use sextant_node::tick;
 use sextant_resources::sync::{Mutex, RwLock};
-use sextant_sql::{Database, HostRule};
+use sextant_sql::{Database, HostRule, NameMapping};
 use sextant_values::password::Key;
 use throttle::LoginThrottle;
 use tls::Tls;
@@ -71,7 +85,10 @@ pub struct Authenticator {
     listen: SocketAddr,
     /// The networks of proxies that are trusted to report their clients' addresses.
     proxies: Vec<Network>,
-    rules: RwLock<Option<Arc<Rules>>>,
+    /// The file of the user name maps.
+    ident_file: PathBuf,
+    policy: RwLock<Option<Arc<Policy>>>,
+    keys: KeyCache,
     tls: RwLock<Option<Arc<Tls>>>,
     tries: Mutex<LoginThrottle>,
     /// The time origin of the login throttle (`tries`), which is given durations since this instant.
@@ -98,10 +115,23 @@ impl Authenticator {
     /// A message that names the file, the line and the cause.
     pub fn with_audit_trail(
         files: AuthFilePaths,
+        addresses: (SocketAddr, Vec<Network>),
+        trail: Arc<Trail>,
+    ) -> Result<Arc<Authenticator>, String> {
+        Authenticator::with_ident_file(files, None, addresses, trail)
+    }
+
+    /// Like [`Authenticator::with_audit_trail`], with user name maps that are not in `pg_ident.conf` beside the rules.
+    pub(crate) fn with_ident_file(
+        files: AuthFilePaths,
+        ident_file: Option<PathBuf>,
         (listen, proxies): (SocketAddr, Vec<Network>),
         trail: Arc<Trail>,
     ) -> Result<Arc<Authenticator>, String> {
-        let rules = files.rules.as_deref().map(|path| files.read_rules(path)).transpose()?;
+        let ident_file =
+            ident_file.or_else(|| files.rules.as_deref().map(policy::default_ident_file)).unwrap_or_default();
+        let policy =
+            files.rules.as_deref().map(|path| Policy::read(path, &ident_file, &files)).transpose()?;
         let tls =
             files.tls.as_ref().map(tls::TlsFilePaths::load).transpose().map_err(|error| error.to_string())?;
         let mut secret = Key::default();
@@ -111,7 +141,9 @@ impl Authenticator {
             files,
             listen,
             proxies,
-            rules: RwLock::new(rules.map(Arc::new)),
+            ident_file,
+            policy: RwLock::new(policy.map(Arc::new)),
+            keys: KeyCache::default(),
             tls: RwLock::default(),
             tries: Mutex::default(),
             opened: Instant::now(),
@@ -130,7 +162,9 @@ impl Authenticator {
             files: AuthFilePaths::default(),
             listen: SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0),
             proxies: Vec::new(),
-            rules: RwLock::default(),
+            ident_file: PathBuf::new(),
+            policy: RwLock::default(),
+            keys: KeyCache::default(),
             tls: RwLock::default(),
             tries: Mutex::default(),
             opened: Instant::now(),
@@ -169,6 +203,11 @@ impl Authenticator {
         }
     }
 
+    /// Returns the folder at which the relative paths in the rules start.
+    fn rules_folder(&self) -> &Path {
+        self.files.rules.as_deref().map_or(Path::new(""), policy::folder_of)
+    }
+
     /// Makes [`Authenticator::watch_files`] reload all files, if there are any.
     pub(crate) fn request_reload(&self) {
         if self.files != AuthFilePaths::default() {
@@ -176,18 +215,21 @@ impl Authenticator {
         }
     }
 
-    /// Reloads all files on SIGHUP or on request, and the certificates whenever they change. Never returns.
+    /// Reloads all files on SIGHUP or on request, and the certificates and the keys of tokens whenever they change. Never returns.
     pub async fn watch_files(self: Arc<Authenticator>) -> Infallible {
         let mut hangups = signal(SignalKind::hangup()).ok();
-        let mut seen = self.files.stamps();
+        let (mut seen, mut asked) = (self.files.stamps(), false);
         loop {
+            if let Some(policy) = self.policy.read().clone() {
+                self.keys.maintain(&policy.key_sources(), self.rules_folder(), asked);
+            }
             let hangup = async {
                 match &mut hangups {
                     Some(hangups) => hangups.recv().await,
                     None => std::future::pending().await,
                 }
             };
-            let asked = tokio::select! {
+            asked = tokio::select! {
                 _ = hangup => true,
                 () = self.reload_request.notified() => true,
                 () = tick::next(CERTIFICATE_POLL_INTERVAL) => false,
@@ -206,10 +248,10 @@ impl Authenticator {
     fn reload(&self, asked: bool, before: &[FileStamp]) -> Vec<FileStamp> {
         let now = self.files.stamps();
         if asked && let Some(path) = &self.files.rules {
-            match self.files.read_rules(path) {
-                Ok(rules) => {
+            match Policy::read(path, &self.ident_file, &self.files) {
+                Ok(policy) => {
                     tracing::info!(file = %path.display(), "authentication rules reloaded; they apply to new connections");
-                    *self.rules.write() = Some(Arc::new(rules));
+                    *self.policy.write() = Some(Arc::new(policy));
                     self.trail.record_reload("rules read again", Ok(path.display().to_string()));
                 }
                 Err(error) => {
@@ -250,10 +292,14 @@ impl Authenticator {
         if self.listen.ip().is_loopback() {
             return None;
         }
-        let rules = self.rules.read().clone();
-        let why = match (rules, &self.files.rules) {
-            (Some(rules), Some(path)) => {
-                format!("line {} of {} requires no password", rules.first_open_access_line()?, path.display())
+        let policy = self.policy.read().clone();
+        let why = match (policy, &self.files.rules) {
+            (Some(policy), Some(path)) => {
+                format!(
+                    "line {} of {} requires no password",
+                    policy.rules.first_open_access_line()?,
+                    path.display()
+                )
             }
             _ if needs_passwords(database) => return None,
             _ => "no superuser has a password, and hba_file is not set".to_owned(),
@@ -263,6 +309,13 @@ impl Authenticator {
 }
 
 impl Authenticator {
+    /// Returns the rows of `pg_ident_file_mappings`, from the file on disk. A missing file has none.
+    pub(crate) fn name_mappings(&self) -> Vec<NameMapping> {
+        std::fs::read_to_string(&self.ident_file)
+            .map(|text| rules::name_maps::shown(&text))
+            .unwrap_or_default()
+    }
+
     /// Returns the rows of `pg_hba_file_rules`. They come from the file on disk, not from the loaded rules,
     /// so that errors are visible before a reload.
     pub(crate) fn host_rules(&self) -> Vec<HostRule> {
@@ -285,32 +338,6 @@ fn needs_passwords(database: &Database) -> bool {
 }
 
 impl AuthFilePaths {
-    fn read_rules(&self, path: &Path) -> Result<Rules, String> {
-        let name = path.display();
-        let text = std::fs::read_to_string(path).map_err(|error| format!("cannot read {name}: {error}"))?;
-        let rules = rules::parse(&text).map_err(|mistakes| {
-            let told: Vec<String> = mistakes.iter().map(|mistake| format!("{name}, {mistake}")).collect();
-            told.join("; ")
-        })?;
-        let wants = |rule: &&rules::Rule| rule.certificate != ClientCertificate::Any;
-        let has_authorities = self.tls.as_ref().is_some_and(|tls| tls.authorities.is_some());
-        if let Some(rule) = rules.iter().find(wants).filter(|_| !has_authorities) {
-            return Err(format!(
-                "{name}, line {}: client certificates can only be checked with ssl_ca_file, which is not set",
-                rule.line
-            ));
-        }
-        if self.tls.is_none()
-            && let Some(rule) = rules.iter().find(|rule| rule.connections == ConnectionType::Encrypted)
-        {
-            tracing::warn!(
-                "{name}, line {}: the rule can never match, because ssl_cert_file is not set and TLS is disabled",
-                rule.line
-            );
-        }
-        Ok(rules)
-    }
-
     /// Returns the metadata of the TLS files, for change detection.
     fn stamps(&self) -> Vec<FileStamp> {
         pem::file_stamps(self.tls.iter().flat_map(tls::TlsFilePaths::paths))
@@ -346,7 +373,7 @@ mod tests {
 
         write("host all all all reject");
         let authenticator = Authenticator::new(files, everywhere()).expect("good rules");
-        let now = || authenticator.rules.read().clone().expect("rules");
+        let now = || authenticator.policy.read().as_ref().expect("rules").rules.clone();
         let first = now();
         write("host all all all");
         authenticator.reload(true, &[]);

@@ -2,7 +2,8 @@
 //!
 //! Invariant: no method admits a client by default. A new one does not compile until it has an arm here.
 
-use super::rules::{ClientCertificate, Method};
+use super::rules::options::Provider;
+use super::rules::{ClientCertificate, Method, Rule};
 
 /// The exchange in which a client proves that it knows the password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,24 +14,39 @@ pub(super) enum Exchange {
     Cleartext,
 }
 
+/// The secret that a client must have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Secret<'a> {
+    None,
+    Password(Exchange),
+    Provider(&'a Provider),
+}
+
 /// What a client must show to be admitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Proof {
-    pub(super) password: Option<Exchange>,
+pub(super) struct Proof<'a> {
+    pub(super) secret: Secret<'a>,
     pub(super) certificate: ClientCertificate,
 }
 
-impl Proof {
+impl<'a> Proof<'a> {
+    pub(super) const NOTHING: Proof<'a> = Proof { secret: Secret::None, certificate: ClientCertificate::Any };
+
     /// Returns what a rule asks for, or `None` if it admits no client.
     #[deny(clippy::wildcard_enum_match_arm, clippy::match_wildcard_for_single_variants)]
-    pub(super) fn required_by(method: Method, certificate: ClientCertificate) -> Option<Proof> {
-        let password = |exchange| Some(Proof { password: Some(exchange), certificate });
-        match method {
-            Method::Trust => Some(Proof { password: None, certificate }),
-            Method::Scram => password(Exchange::Scram),
-            Method::Md5 => password(Exchange::Md5OrScram),
-            Method::Password => password(Exchange::Cleartext),
-            Method::Certificate => Some(Proof { password: None, certificate: ClientCertificate::Named }),
+    pub(super) fn required_by(rule: &'a Rule) -> Option<Proof<'a>> {
+        let with = |secret| Some(Proof { secret, certificate: rule.certificate });
+        if let Some(provider) = &rule.provider {
+            return with(Secret::Provider(provider));
+        }
+        match rule.method {
+            Method::Trust => with(Secret::None),
+            Method::Scram => with(Secret::Password(Exchange::Scram)),
+            Method::Md5 => with(Secret::Password(Exchange::Md5OrScram)),
+            Method::Password => with(Secret::Password(Exchange::Cleartext)),
+            Method::Certificate => {
+                Some(Proof { secret: Secret::None, certificate: ClientCertificate::Named })
+            }
             // The exchange cannot prove which user of the operating system has connected.
             Method::Reject | Method::Peer => None,
         }
@@ -43,12 +59,20 @@ mod tests {
 
     #[test]
     fn only_trust_admits_a_client_that_shows_nothing() {
-        let nothing = Proof { password: None, certificate: ClientCertificate::Any };
-        let required = |method| Proof::required_by(method, ClientCertificate::Any);
-        assert_eq!(required(Method::Trust), Some(nothing));
-        assert_eq!((required(Method::Reject), required(Method::Peer)), (None, None));
-        for method in [Method::Scram, Method::Md5, Method::Password, Method::Certificate] {
-            assert!(required(method).is_some_and(|proof| proof != nothing), "{method:?}");
+        let shows_nothing = |line: &str| {
+            let rules = crate::auth::rules::parse(line).expect("a valid rule");
+            rules.iter().next().and_then(Proof::required_by).map(|proof| proof == Proof::NOTHING)
+        };
+        assert_eq!(shows_nothing("host all all all trust"), Some(true));
+        assert_eq!(
+            (shows_nothing("host all all all reject"), shows_nothing("local all all peer")),
+            (None, None)
+        );
+        let token = "issuer=https://id.example audience=db scope=a";
+        let others = ["scram-sha-256", "md5", "password", "cert", "ldap ldapserver=a ldapprefix=cn="]
+            .map(str::to_owned);
+        for method in others.into_iter().chain([format!("jwt {token}"), format!("oauth {token}")]) {
+            assert_eq!(shows_nothing(&format!("hostssl all all all {method}")), Some(false), "{method}");
         }
     }
 }

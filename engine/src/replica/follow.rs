@@ -34,7 +34,7 @@ use crate::metrics::REPLICA_LAG;
 use crate::port::Port;
 use crate::prewarm::{Identity, Prewarmer};
 use crate::server::Server;
-use crate::session::TerminationReason;
+use crate::session::{TerminationReason, Upstream};
 use crate::time_travel::TimeTravel;
 use crate::{auto_pause, local_cache, prewarm};
 
@@ -225,7 +225,9 @@ impl ReplicaTask {
         let replay = replay.insert(Replay::new(volume, welcome, pool, Arc::clone(&store)));
         let mut lease = None;
         loop {
+            following.link.relay_to(&serving.upstream);
             let why = self.take_log(&mut following, replay, &serving, &durable).await?;
+            serving.upstream.disconnected();
             replay.discard_incomplete_log();
             self.writer_quiet_s.store(0, Relaxed);
             self.candidacy.record_progress(replay.newest(), None);
@@ -262,12 +264,13 @@ impl ReplicaTask {
                             self.candidacy.record_progress(newest, unheard);
                             let progress = serving.progress(last_durable.at);
                             let progress = ReplayProgress { reads: told.applied, ..progress };
-                            if progress == told && at.elapsed() < REPORT {
+                            if progress == told && at.elapsed() < REPORT && !serving.upstream.has_request() {
                                 continue;
                             }
                             let mut out = Vec::new();
                             ToWriter::Progress(progress).encode(&mut out);
                             serving.report_fetches(&mut out);
+                            serving.upstream.write_request(&mut out);
                             if lease_asked.is_none_or(|asked| asked.elapsed() >= REPORT) {
                                 lease_asked = Some(Instant::now());
                                 LeaseMessage::Request(opened.elapsed().as_millis() as u64).encode(&mut out);
@@ -358,6 +361,7 @@ impl ReplicaTask {
 /// A handle to the task that serves reads over the cache. Dropping it stops the task.
 struct Serving {
     store: Arc<ReplicaStore>,
+    upstream: Arc<Upstream>,
     database: Arc<OnceLock<Arc<Database>>>,
     /// The LSN below which a writer has invalidated snapshots.
     void: AtomicU64,
@@ -389,7 +393,9 @@ impl Serving {
         let (failed, failure) = watch::channel(None);
         let (end, ended) = oneshot::channel::<()>();
         let database = Arc::new(OnceLock::new());
+        let upstream = Upstream::new(Arc::clone(store) as Arc<dyn LogStore>);
         let work = Work {
+            upstream: Arc::clone(&upstream),
             config: life.config.clone(),
             identity,
             probe: life.probe.clone(),
@@ -410,6 +416,7 @@ impl Serving {
         });
         Serving {
             store: Arc::clone(store),
+            upstream,
             database,
             void: AtomicU64::new(0),
             failed: failure,
@@ -458,6 +465,7 @@ impl Serving {
 
 /// The task that opens the database and serves reads.
 struct Work {
+    upstream: Arc<Upstream>,
     config: EngineConfig,
     identity: Identity,
     probe: EngineStatus,
@@ -505,6 +513,7 @@ impl Work {
         let server =
             self.probe.new_server(Arc::clone(&database), &self.config).map_err(|error| error.to_string())?;
         server.set_volume_name(&self.config.volume);
+        server.notifications().follow(&self.upstream);
         server.enable_time_travel(TimeTravel::new(&self.config, self.identity));
         let store: Arc<dyn LogStore> = Arc::clone(&self.store) as Arc<dyn LogStore>;
         let followed = Arc::clone(&self.store);
@@ -524,6 +533,7 @@ impl Work {
             () = server.run_load_sampler(self.probe.load_history()) => {}
             () = self.follow_catalog(&database) => {}
             () = show_lag(measured) => {}
+            never = server.notifications().deliver_from(&self.upstream, database.txns.spill()) => match never {},
             _ = &mut *ended => {}
         }
         REPLICA_LAG.set(0.0);

@@ -1,5 +1,6 @@
 //! A replica's connection to the writer.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
@@ -16,6 +17,7 @@ use tokio::time::timeout;
 
 use super::PROTOCOL;
 use super::lease::{Claim, Lease, LeaseMessage};
+use crate::session::{RelayMessage, Upstream};
 
 /// How long the replica waits for a message before it considers the connection broken. The writer sends a
 /// heartbeat every 50 ms.
@@ -34,6 +36,8 @@ pub(crate) struct Link {
     pub(super) opened: Instant,
     /// The end of the last lease that the writer has granted.
     pub(super) leased_until: Option<Instant>,
+    sends_notifications: bool,
+    upstream: Option<Arc<Upstream>>,
 }
 
 impl Link {
@@ -60,7 +64,15 @@ impl Link {
         let (level, opened) = (FeatureLevel::default(), Instant::now());
         let (stream, buffer) = Box::pin(upgrade(stream, address, token)).await?;
         let (read, mut write) = stream.into_split();
-        let mut link = Link { read, buffer, level, opened, leased_until: None };
+        let mut link = Link {
+            read,
+            buffer,
+            level,
+            opened,
+            leased_until: None,
+            sends_notifications: false,
+            upstream: None,
+        };
         let mut out = Vec::new();
         LeaseMessage::Claim(Claim::at(Instant::now(), lease)).encode(&mut out);
         ToWriter::Follow(follow).encode(&mut out);
@@ -69,6 +81,12 @@ impl Link {
             ToReplica::Welcome(welcome) => Ok((link, write, welcome)),
             _ => Err("the handshake reply did not include the log's start position".to_owned()),
         }
+    }
+
+    /// Passes the writer's notifications to `upstream` from now on.
+    pub(super) fn relay_to(&mut self, upstream: &Arc<Upstream>) {
+        upstream.connected(self.sends_notifications);
+        self.upstream = Some(Arc::clone(upstream));
     }
 
     async fn fill(&mut self) -> Result<(), String> {
@@ -90,6 +108,11 @@ impl Link {
                 }
                 if let Some(LeaseMessage::Grant(ms)) = LeaseMessage::decode(&frame) {
                     self.leased_until = self.opened.checked_add(Duration::from_millis(ms));
+                }
+                match (RelayMessage::decode(&frame), &self.upstream) {
+                    (Some(RelayMessage::Available), _) => self.sends_notifications = true,
+                    (Some(message), Some(upstream)) => upstream.receive(message),
+                    _ => {}
                 }
             }
             self.fill().await?;

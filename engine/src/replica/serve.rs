@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use axum::extract::{ConnectInfo, Request, State};
@@ -39,7 +39,7 @@ use super::writer::fetch_commit_lsn;
 use super::{PROTOCOL, now_micros};
 use crate::config::EngineConfig;
 use crate::front::EngineStatus;
-use crate::session::codes;
+use crate::session::{NotificationHub, RelayMessage, Tap, codes};
 
 /// The timeout after which a silent replica is disconnected.
 const SILENCE: Duration = Duration::from_secs(10);
@@ -105,6 +105,8 @@ pub(crate) struct ReplicationSource {
     snapshot_age_max: Duration,
     compressor: BatchCompressor,
     takeover: Option<Takeover>,
+    /// The writer's notifications. An engine that relays another region's log has none.
+    notifications: OnceLock<Arc<NotificationHub>>,
 }
 
 /// Where to get the LSN of the latest commit.
@@ -157,7 +159,13 @@ impl ReplicationSource {
             snapshot_age_max: Duration::from_secs(config.replica_snapshot_age_s),
             compressor: BatchCompressor::default(),
             takeover,
+            notifications: OnceLock::new(),
         })
+    }
+
+    /// Offers the writer's notifications to the replicas that connect from now on.
+    pub(crate) fn relay_notifications(&self, hub: &Arc<NotificationHub>) {
+        self.notifications.get_or_init(|| Arc::clone(hub));
     }
 
     /// Sets the cache size, CPU allowance and idle time that are reported to replicas.
@@ -363,6 +371,7 @@ struct Connection<'a> {
     level: FeatureLevel,
     /// Whether the replica raises its reported snapshot when told that it is invalid.
     confirms_void: bool,
+    tap: Option<Arc<Tap>>,
 }
 
 impl Drop for Connection<'_> {
@@ -422,7 +431,8 @@ impl<'a> Connection<'a> {
         tracing::info!(replica = follow.instance, %peer, resumed = welcome.goes_on, "a replica connected");
         let (joined, encoding) = (Arc::new(joined), MemberListEncoding::requested_by(handshake));
         let (level, confirms_void) = (handshake.level, claim.is_some());
-        let connection = Connection { source, joined, number, encoding, level, confirms_void };
+        let tap = source.notifications.get().filter(|_| !follow.region).map(|hub| hub.new_tap());
+        let connection = Connection { source, joined, number, encoding, level, confirms_void, tap };
         Ok((connection, FollowResponse { void, ..welcome }))
     }
 
@@ -441,6 +451,10 @@ impl<'a> Connection<'a> {
                 txns.add_fetch_report(report);
             } else if let Some(LeaseMessage::Request(ms)) = LeaseMessage::decode(frame) {
                 lease.send_replace(ms.saturating_add(GRACE.as_millis() as u64));
+            } else if let (Some(RelayMessage::Subscribe), Some(tap)) =
+                (RelayMessage::decode(frame), &self.tap)
+            {
+                tap.subscribe(|| txns.pool().store().vdl());
             }
         };
         let hear = async {
@@ -502,7 +516,8 @@ impl<'a> Connection<'a> {
     ) -> (String, Duration) {
         let mut out = Vec::new();
         let mut void = welcome.void;
-        let mut told = None;
+        let (mut told, mut sent) = (None, Instant::now());
+        self.tap.iter().for_each(|_| RelayMessage::Available.encode(&mut out));
         ToReplica::Welcome(welcome).encode_with(self.encoding, &mut out);
         loop {
             let state =
@@ -522,6 +537,7 @@ impl<'a> Connection<'a> {
             if leases.has_changed().unwrap_or(false) {
                 LeaseMessage::Grant(*leases.borrow_and_update()).encode(&mut out);
             }
+            self.tap.iter().for_each(|tap| tap.write(&mut out));
             let (news, more) = match follower.take_messages(now_micros()) {
                 Ok(news) => news,
                 Err(behind) => return (behind.to_string(), GRACE_AFTER_STALL),
@@ -532,13 +548,31 @@ impl<'a> Connection<'a> {
                 void = self.source.void();
                 ToReplica::Void(void).encode(&mut out);
             }
+            let has_news = !news.is_empty();
             if let Err(error) = self.send(&mut write, &mut out, news).await {
                 return (error.to_string(), GRACE);
+            }
+            if has_news {
+                sent = Instant::now();
             }
             if follower.is_finished() {
                 return ("this engine is no longer the volume's writer".to_owned(), Duration::ZERO);
             }
-            if !more && timeout(ALIVE, follower.wait_for_messages()).await.is_err() {
+            let news = async {
+                let Some(tap) = &self.tap else { return follower.wait_for_messages().await };
+                tokio::select! {
+                    () = follower.wait_for_messages() => {}
+                    () = tap.wait() => {}
+                }
+            };
+            // Notifications alone must not keep the heartbeat from being sent.
+            let is_due = async move {
+                !more
+                    && (sent.elapsed() >= ALIVE
+                        || timeout(ALIVE.saturating_sub(sent.elapsed()), news).await.is_err())
+            };
+            if is_due.await {
+                sent = Instant::now();
                 follower.heartbeat(now_micros()).encode(&mut out);
             }
         }

@@ -28,6 +28,8 @@ pub struct Activity {
     stats: OnceLock<Arc<DatabaseStats>>,
     /// The session's database, and the OID of its login role unless the client's user name is no role.
     login: OnceLock<(Weak<Database>, Option<u32>)>,
+    /// The current client's SYSTEM_USER, if an identity provider or a directory has given it.
+    provided_identity: Mutex<Option<String>>,
     pub(crate) progress: ProgressSlot,
     pub(super) waits: WaitSlot,
 }
@@ -141,6 +143,7 @@ impl Default for Activity {
             owner: Mutex::default(),
             stats: OnceLock::new(),
             login: OnceLock::new(),
+            provided_identity: Mutex::default(),
             progress: ProgressSlot::default(),
             waits: WaitSlot::default(),
         }
@@ -238,6 +241,14 @@ impl Activity {
     pub(crate) fn switch_client(&self, address: Option<SocketAddr>) {
         let mut now = self.now.lock();
         (now.pooled_client, now.query, now.last_query_start) = (address, None, None);
+    }
+
+    pub(crate) fn set_provided_identity(&self, system_user: String) {
+        *self.provided_identity.lock() = Some(system_user);
+    }
+
+    pub(crate) fn provided_identity(&self) -> Option<String> {
+        self.provided_identity.lock().clone()
     }
 
     pub(crate) fn pooled_client(&self) -> Option<SocketAddr> {

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use std::task::Poll;
 
 use sextant_node::proxy::{ProxiedClient, ProxyHeader};
-use sextant_node::router_protocol::{GRANT, OUTCOMES, RESUME};
+use sextant_node::router_protocol::{
+    EXTENSIONS, GRANT, IDENTITY, OFFERS, OUTCOMES, RESPONSE_BYTES_MAX, RESUME,
+};
 use sextant_node::sql_startup::NO_BINDING_PARAMETER;
 use sextant_node::{client_switch, statement};
 use sextant_pages::waits;
@@ -22,7 +24,7 @@ use super::registry::{Registry, Ticket};
 use super::startup::{Opening, Parameters};
 use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
-use crate::auth::grant::Grantor;
+use crate::auth::grant::{Grantor, LoginFacts, encode_identity};
 use crate::auth::{Authenticated, LoginRequest, key_handoff};
 use crate::session::{
     Failure, Flow, Refusal, Session, TerminationReason, accounted, codes, log_refusal, printable_ascii,
@@ -154,8 +156,15 @@ async fn log_in(
     grantor: Option<Grantor>,
 ) -> Option<(Wire, Authenticated)> {
     let grantor = grantor.filter(|_| parameters.setting(RESUME).is_some());
-    let claim =
-        LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted, grantor };
+    let volume = server.volume.get().map_or("", String::as_str);
+    let claim = LoginRequest {
+        user: &parameters.user,
+        database: &parameters.database,
+        peer,
+        encrypted,
+        volume,
+        grantor,
+    };
     // A router asks for this if it has shown the client another certificate than the engine's.
     if encrypted && parameters.setting(NO_BINDING_PARAMETER).is_some() {
         wire.disable_channel_binding();
@@ -197,7 +206,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         None => None,
     };
     let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters, grantor).await else { return };
-    let Authenticated { login, client_key, is_resumed, system_user } = admitted;
+    let Authenticated { login, client_key, is_resumed, identity, has_own_identity } = admitted;
     let peer = from.client;
     let client = Client {
         user: parameters.user.clone(),
@@ -229,7 +238,13 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         }
     };
     metrics::STARTUPS.with_label_values(&["session"]).inc();
-    system_user.into_iter().for_each(|user| session.set_system_user(user));
+    let provided = identity.clone().filter(|_| has_own_identity);
+    let system_user = identity.as_ref().map_or_else(String::new, |identity| identity.system_user.clone());
+    let facts = LoginFacts {
+        database: session.database_oid(),
+        system_user: (!has_own_identity).then_some(system_user),
+    };
+    identity.into_iter().for_each(|identity| session.set_login_identity(identity, has_own_identity));
     session.set_audit_trail(Arc::new(SessionAudit {
         trail: Arc::clone(server.authenticator.trail()),
         user: login.name.clone(),
@@ -246,9 +261,12 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     }
     if let Some((grantor, router)) = grantor.zip(parameters.setting(key_handoff::ROUTER_KEY_PARAMETER))
         && !is_resumed
-        && let Some(grant) = grantor.issue(&login, router)
+        && let Some(grant) = grantor.issue(&login, provided.as_ref(), facts, router)
     {
         backend::parameter_status(&mut wire.out, GRANT, &grant);
+    }
+    if let Some(provided) = provided.filter(|_| grantor.is_some()) {
+        backend::parameter_status(&mut wire.out, IDENTITY, &encode_identity(&provided));
     }
     session.start_outcome_reports(wants_outcomes, &mut wire.out).await;
     if let Err(failure) = session.apply_initial_as_of(&mut wire).await {
@@ -260,8 +278,25 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     if is_from_router && parameters.setting(client_switch::POOL_PARAMETER).is_some() {
         session.allow_client_switches(&mut wire.out);
     }
+    if parameters.setting(EXTENSIONS).is_some() {
+        start_extensions(&mut session, &parameters, is_from_router, &mut wire);
+    }
     session.write_startup_response(&mut wire.out);
     run_to_end(session, database, wire, peer, &ticket).await;
+}
+
+/// Agrees to the extensions of the protocol that a router has asked for.
+fn start_extensions(session: &mut Session, parameters: &Parameters, is_trusted: bool, wire: &mut Wire) {
+    backend::parameter_status(&mut wire.out, EXTENSIONS, "on");
+    if let Some(bytes_max) = parameters.setting(RESPONSE_BYTES_MAX).and_then(|bytes| bytes.parse().ok()) {
+        session.limit_responses(bytes_max, wire);
+    }
+    if is_trusted {
+        session.start_placement_reports(
+            parameters.setting(OFFERS).map(|_| &*parameters.database),
+            &mut wire.out,
+        );
+    }
 }
 
 /// Handles a session's messages, and then closes the session and its connection.
@@ -360,7 +395,8 @@ pub(super) fn open(
     if parameters.is_replication {
         session.accept_replication_commands()?;
     }
-    for (name, value) in &parameters.settings {
+    let is_of_connection = |name: &str| matches!(name, EXTENSIONS | OFFERS | RESPONSE_BYTES_MAX);
+    for (name, value) in parameters.settings.iter().filter(|(name, _)| !is_of_connection(name)) {
         session.apply_startup_setting(name, value)?;
     }
     if parameters.is_replication {

@@ -191,6 +191,10 @@ impl Server {
         let _ = self.time_travel.set(time_travel);
     }
 
+    pub(crate) fn notifications(&self) -> &Arc<NotificationHub> {
+        &self.hub
+    }
+
     /// Returns the database that the engine opened first.
     pub(crate) fn database(&self) -> &Database {
         &self.database

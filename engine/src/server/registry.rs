@@ -138,6 +138,10 @@ impl Sessions for Registry {
         self.stop(pid, |interrupt| interrupt.terminate(TerminationReason::Terminate))
     }
 
+    fn name_mappings(&self) -> Vec<sextant_sql::NameMapping> {
+        self.authenticator.name_mappings()
+    }
+
     fn host_rules(&self) -> Vec<HostRule> {
         self.authenticator.host_rules()
     }

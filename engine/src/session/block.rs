@@ -45,6 +45,8 @@ pub(super) struct Block {
     pub(super) only_planned: bool,
     /// Whether the transaction comes from a query string with several statements.
     pub(super) is_of_several: bool,
+    /// Whether a utility statement other than those for the modes has run.
+    pub(super) has_run_utility: bool,
     /// The savepoints, outermost first. A savepoint's index is its number in the underlying transaction.
     pub(super) savepoints: Vec<Savepoint>,
     /// The number of savepoints set so far. A portal created after a savepoint has a higher serial than that savepoint.
@@ -127,7 +129,12 @@ impl Session {
     fn modes(&self) -> TransactionModes {
         TransactionModes {
             isolation: Some(self.isolation()),
-            read_only: Some(self.read_only()),
+            // A replica that stands in for the writer shows the mode that the writer would have.
+            read_only: Some(if self.context.takes_offers() {
+                self.is_declared_read_only()
+            } else {
+                self.read_only()
+            }),
             deferrable: Some(self.deferrable()),
         }
     }
@@ -149,7 +156,12 @@ impl Session {
 
     /// Whether the current or next transaction is read-only.
     pub(super) fn read_only(&self) -> bool {
-        self.db.is_replica() || self.block.read_only.unwrap_or(self.derived.read_only)
+        self.db.is_replica() || self.is_declared_read_only()
+    }
+
+    /// Whether the client has made the current or next transaction read-only.
+    pub(super) fn is_declared_read_only(&self) -> bool {
+        self.block.read_only.unwrap_or(self.derived.read_only)
     }
 
     /// Whether the current or next transaction is DEFERRABLE, and so waits for a safe snapshot if it is serializable and
@@ -178,6 +190,7 @@ impl Session {
 
     /// Applies the modes of SET TRANSACTION or BEGIN to the current transaction.
     pub(super) fn set_modes(&mut self, modes: TransactionModes) -> SqlResult<()> {
+        self.check_offered_modes(modes)?;
         if let Some(level) = modes.isolation {
             if self.block.used && self.isolation() != level {
                 return Err(SqlError::new(

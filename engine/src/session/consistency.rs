@@ -10,6 +10,7 @@ use sextant_sql::StatementKind;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use tokio::time::Instant;
 
+use super::offers::{CATCH_UP, replica_behind};
 use super::{Session, Settings};
 use crate::wire::Wire;
 
@@ -46,12 +47,13 @@ impl Session {
     pub(super) fn waits_for_commits(&self) -> bool {
         let Consistency { after, is_global } = self.derived.consistency;
         is_global && self.db.is_replica()
-            || after.max(self.unresolved_commit()) > self.db.txns.pool().store().vdl()
+            || after.max(self.unresolved_commit()).max(self.offered_position())
+                > self.db.txns.pool().store().vdl()
     }
 
     /// Returns the LSN of a commit that ended with 08007. The session's next statement waits for it, so that the client can check
     /// the outcome.
-    fn unresolved_commit(&self) -> Lsn {
+    pub(super) fn unresolved_commit(&self) -> Lsn {
         if self.db.is_replica() { Lsn(0) } else { self.guard.unresolved_commit() }
     }
 
@@ -63,6 +65,10 @@ impl Session {
     /// Waits until the required commits are visible, if a statement of this kind reads data.
     pub(super) async fn await_commits(&self, kind: &StatementKind, wire: &Wire) -> SqlResult<()> {
         match self.waits_for_commits() && reads(kind) {
+            true if self.can_move() => {
+                let waited = Box::pin(tokio::time::timeout(CATCH_UP, self.wait_for_commits(wire))).await;
+                waited.unwrap_or_else(|_| Err(replica_behind()))
+            }
             true => Box::pin(self.wait_for_commits(wire)).await,
             false => Ok(()),
         }
@@ -73,7 +79,8 @@ impl Session {
             Some(deadline) => deadline - BEFORE_TIMEOUT,
             None => Instant::now() + TIMEOUT,
         };
-        let Consistency { mut after, is_global } = self.derived.consistency;
+        let Consistency { after, is_global } = self.derived.consistency;
+        let mut after = after.max(self.offered_position());
         if is_global {
             let newest = pin!(self.newest_commit(ends));
             after = after.max(self.guard.run(wire, newest).await?);

@@ -110,7 +110,7 @@ impl Session {
             return Err(SqlError::syntax("cannot insert multiple commands into a prepared statement").into());
         }
         let Some(one) = parsed.pop() else { return Ok(Arc::new(Statement::empty())) };
-        self.refuse_in_failed(&one.kind)?;
+        self.check_allowed(&one.kind)?;
         self.await_commits(&one.kind, wire).await?;
         self.activity.mark_running(one.shown_source());
         let statement = self.statement_of(one, declared).await?;
@@ -127,7 +127,7 @@ impl Session {
             true => self.prepared_statement(bind.statement, wire).await?,
             false => Arc::clone(self.statements.get(bind.statement)?),
         };
-        self.refuse_in_failed(statement.kind())?;
+        self.check_allowed(statement.kind())?;
         self.record_reply_about(statement.kind());
         self.portals.check_free(bind.portal)?;
         if self.waits_for_commits() {
@@ -214,7 +214,7 @@ impl Session {
 
     async fn describe_statement(&mut self, name: &str, wire: &mut Wire) -> Result<(), Failure> {
         let statement = self.prepared_statement(name, wire).await?;
-        self.refuse_in_failed(statement.kind())?;
+        self.check_allowed(statement.kind())?;
         self.record_reply_about(statement.kind());
         self.is_unnamed_statement_new &= !name.is_empty();
         let statement = self.replan_if_stale(name, statement).await?;
@@ -230,7 +230,7 @@ impl Session {
 
     fn describe_portal(&mut self, name: &str, wire: &mut Wire) -> SqlResult<()> {
         let portal = self.portals.get(name)?;
-        self.refuse_in_failed(portal.kind())?;
+        self.check_allowed(portal.kind())?;
         self.describe_columns(&portal.statement, &portal.formats, wire);
         self.record_reply_about(Arc::clone(&portal.statement).kind());
         Ok(())
@@ -246,9 +246,10 @@ impl Session {
     async fn execute(&mut self, name: &str, limit: u64, wire: &mut Wire) -> Result<(), Failure> {
         // A portal that failed is gone, but its transaction block still decides the error.
         let taken = self.portals.take(name);
-        self.refuse_in_failed(taken.as_ref().map_or(&StatementKind::Query, |portal| portal.kind()))?;
+        self.check_allowed(taken.as_ref().map_or(&StatementKind::Query, |portal| portal.kind()))?;
         let mut portal = taken?;
         let statement = Arc::clone(&portal.statement);
+        self.check_fits_response(statement.kind())?;
         self.announce(&statement);
         self.record_reply_about(statement.kind());
         let ran = match statement.kind() {
@@ -282,6 +283,7 @@ impl Session {
             self.portals.put(name, portal);
         }
         self.send_pending_notices(wire);
+        self.check_response(wire)?;
         match ran {
             PortalOutcome::Done(tag) => {
                 self.report_completion(false, &mut wire.out);

@@ -27,7 +27,7 @@ impl Session {
     }
 
     async fn call_function(&mut self, call: &FunctionCall<'_>, wire: &mut Wire) -> Result<(), Failure> {
-        self.refuse_in_failed(&StatementKind::Query)?;
+        self.check_allowed(&StatementKind::Query)?;
         let (text, types) =
             sextant_sql::function_call_query(&self.db, self.block.txn.as_mut(), call.function)?;
         if call.arguments.len() != types.len() {

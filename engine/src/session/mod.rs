@@ -27,6 +27,8 @@
 //! | `routed` | reports session state to a router, so that it can move the session |
 //! | `outcomes` | tells a router what has committed, so that it can answer an interrupted request |
 //! | `pooled` | switches between the clients of a router's pool |
+//! | `offers` | runs the reads that a router offers to a replica |
+//! | `response_limit` | limits the replies for a router's HTTP clients |
 //!
 //! Invariants: ReadyForQuery reports the true transaction status. A commit is answered only when it is durable on a write quorum,
 //! or with an error that says its outcome is unknown. After an error in the extended protocol, messages are skipped until Sync.
@@ -52,6 +54,7 @@ mod interrupt;
 mod lock_waits;
 mod log;
 mod metrics;
+mod offers;
 mod outcomes;
 pub(crate) mod panics;
 mod plans;
@@ -62,6 +65,7 @@ mod replica_start;
 mod replication;
 pub mod report;
 mod resources;
+mod response_limit;
 mod routed;
 mod rows;
 mod run;
@@ -85,6 +89,7 @@ use block::Block;
 use bytes::BytesMut;
 use channels::Mailbox;
 pub use channels::NotificationHub;
+pub(crate) use channels::{RelayMessage, Tap, Upstream};
 use guard::Guard;
 pub use interrupt::{Interrupt, TerminationReason};
 use log::{Attempt, SessionLog, StatementLog};
@@ -165,6 +170,8 @@ pub struct Session {
     outcomes: Option<Box<outcomes::Outcomes>>,
     /// The state of a connection that belongs to a router's pool.
     pooled: Option<Box<pooled::Pooled>>,
+    offers: offers::Offers,
+    response_limit: Option<response_limit::ResponseLimit>,
     /// Whether an extended-protocol sequence has started and awaits its Sync.
     in_cycle: bool,
     /// The state of a replication connection.
@@ -199,7 +206,8 @@ impl Session {
         let log = Arc::new(SessionLog::new(settings.clone(), process, user, database));
         context.set_server_log(log.clone());
         let derived = DerivedSettings::of(&settings.lock());
-        let mailbox = Arc::new(Mailbox::new(hub, db.catalog.view(None).current_database_oid(), process));
+        let mailbox = Mailbox::new(hub, db.catalog.view(None).current_database_oid(), process);
+        let mailbox = Arc::new(if db.is_replica() { mailbox.on_replica() } else { mailbox });
         context.set_channels(mailbox.clone());
         Session {
             mailbox,
@@ -228,6 +236,8 @@ impl Session {
             routed: None,
             outcomes: None,
             pooled: None,
+            offers: offers::Offers::default(),
+            response_limit: None,
             in_cycle: false,
             replication: None,
         }
@@ -241,8 +251,16 @@ impl Session {
         self.context.update_session_info(|session| session.server = server);
     }
 
-    pub(crate) fn set_system_user(&mut self, user: String) {
-        self.context.set_system_user(user);
+    pub(crate) fn database_oid(&self) -> u32 {
+        self.db.catalog.view(None).current_database_oid()
+    }
+
+    /// Records who the client is. The audit log shows an identity that `is_provided` in place of the role.
+    pub(crate) fn set_login_identity(&mut self, identity: sextant_sql::LoginIdentity, is_provided: bool) {
+        if is_provided {
+            self.activity.set_provided_identity(identity.system_user.clone());
+        }
+        self.context.set_login_identity(identity);
     }
 
     /// Sets a server-defined setting, such as `ssl`.
@@ -461,6 +479,12 @@ impl Session {
         if tag == sextant_node::router_protocol::COMMIT_POSITION_TAG && self.reports_outcomes() {
             return self.set_commit_position(&frame.body);
         }
+        if tag == sextant_node::router_protocol::Offer::TAG && self.context.takes_offers() {
+            return self.take_offer(&frame.body);
+        }
+        if tag == sextant_node::router_protocol::IDENTITY_TAG && self.pooled.is_some() {
+            return self.switch_identity(&frame.body);
+        }
         let converted = match self.derived.encoding {
             CopyEncoding::Utf8 => None,
             other => match encoding::decode_frame(frame.clone(), other) {
@@ -577,6 +601,11 @@ impl Session {
             self.block.savepoints.clear();
         }
         self.fail();
+        if let Some(declining) = self.declining_error(error).filter(|_| self.guard.ended().is_none()) {
+            self.report_block(&mut wire.out);
+            report::write_unreported_error(&mut wire.out, "ERROR", &declining);
+            return Ok(());
+        }
         self.count_error(error);
         let cause = error.is_unspecified_interrupt().then(|| self.guard.check().err()).flatten();
         let error = cause.as_ref().unwrap_or(error);
@@ -607,6 +636,7 @@ impl Session {
             }
             backend::parameter_status(out, name, value);
         });
+        self.report_placement(out);
         self.report_to_router(out);
         self.report_request_end(out);
         backend::ready_for_query(out, self.block.status());
@@ -629,6 +659,7 @@ impl Session {
             self.await_reportable_ids().await;
         }
         self.ready(&mut wire.out);
+        self.response_limit.iter_mut().for_each(|limit| limit.start = wire.bytes_written());
         // Update the activity before the flush, because the client may immediately query it from another session.
         self.activity.mark_waiting(self.transaction_lock_count(), self.block.state == block::State::Failed);
         let start = self.stopwatch.start();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::BytesMut;
-use sextant_node::client_switch::{ClientSwitch, POOL_PARAMETER};
+use sextant_node::client_switch::{ClientSwitch, POOL_PARAMETER, SwitchedStatement};
 use sextant_sql::StatementKind;
 use sextant_values::{SqlError, sqlstate};
 
@@ -25,6 +25,10 @@ pub(super) struct Pooled {
     initial: Option<(Settings, Routed)>,
     /// The sequence values that the router knows.
     sequences: String,
+}
+
+fn is_same(switched: &SwitchedStatement<'_>, statement: &Statement) -> bool {
+    definition(statement) == switched.definition && result_columns(statement) == switched.result
 }
 
 impl Session {
@@ -56,7 +60,7 @@ impl Session {
         if let Some(ClientSwitch { secret: "", statements: Some(statements), .. }) = &switch {
             match &statements[..] {
                 [unnamed] if unnamed.name.is_empty() => self.statements.replace_unnamed(unnamed),
-                named => self.statements.replace_named(named, |_, _| false),
+                named => self.statements.replace_named(named, is_same),
             }
             return Ok(Flow::Continue);
         }
@@ -70,9 +74,7 @@ impl Session {
         self.portals.clear();
         self.statements.remove("");
         if let Some(statements) = &switch.statements {
-            self.statements.replace_named(statements, |one, statement| {
-                definition(statement) == one.definition && result_columns(statement) == one.result
-            });
+            self.statements.replace_named(statements, is_same);
         }
         if let Some((settings, routed)) = pooled.initial.as_ref().filter(|_| switch.resets_settings) {
             self.settings.lock().return_to(settings);
@@ -81,6 +83,20 @@ impl Session {
             self.refresh();
             self.configure_connection(wire);
         }
+        Ok(Flow::Continue)
+    }
+
+    /// Handles the message that gives the session the identity of the pool's next client.
+    pub(super) fn switch_identity(&mut self, body: &[u8]) -> Result<Flow, Failure> {
+        let (secret, rest) = sextant_pgwire::packet::text(body);
+        let is_allowed = self.pooled.as_ref().is_some_and(|pooled| pooled.secret == secret)
+            && !self.is_in_block_or_pipeline();
+        let identity =
+            crate::auth::grant::decode_identity(sextant_pgwire::packet::text(rest).0).filter(|_| is_allowed);
+        self.set_login_identity(
+            identity.ok_or_else(|| protocol_violation("invalid request to switch identities"))?,
+            true,
+        );
         Ok(Flow::Continue)
     }
 

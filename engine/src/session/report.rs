@@ -29,6 +29,11 @@ pub fn write_error(out: &mut BytesMut, severity: &str, error: &SqlError) {
     write(out, b'E', severity, error);
 }
 
+/// Like [`write_error`], for a step of a protocol that is no failure to the operator.
+pub(crate) fn write_unreported_error(out: &mut BytesMut, severity: &str, error: &SqlError) {
+    write(out, b'E', severity, error);
+}
+
 /// Writes a NoticeResponse; `severity` is WARNING, NOTICE, INFO ...
 pub fn write_notice(out: &mut BytesMut, severity: &str, notice: &SqlError) {
     write(out, b'N', severity, notice);

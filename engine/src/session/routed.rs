@@ -13,7 +13,7 @@
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
 //! | `sextant.point` | the time that `sextant.as_of` resolved to; empty in the present |
 //! | `sextant.sequences` | for a pooled connection, the values of `currval` and `lastval` |
-//! | `sextant.idle_limit` | for a pooled connection, `idle_session_timeout` in milliseconds |
+//! | `sextant.idle_limit` | for a pooled connection, and with `sextant.route_reads`, `idle_session_timeout` in milliseconds |
 
 use std::time::Duration;
 
@@ -32,6 +32,7 @@ pub(super) struct Routed {
     settings: ReportedSettings,
     kept: Option<String>,
     pub(super) commit: Lsn,
+    pub(super) routes_reads: bool,
     idle_limit: Option<Duration>,
     roles: [u32; 3],
     point: Option<u64>,
@@ -156,6 +157,8 @@ impl Session {
             routed: _,
             outcomes: _,
             pooled: _,
+            offers: _,
+            response_limit: _,
             // These are checked below.
             db: _,
             local_db: _,

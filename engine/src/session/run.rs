@@ -14,6 +14,7 @@ use sextant_values::{Datum, FormatSettings, SqlError, SqlResult, sqlstate};
 use super::block::State;
 use super::consistency::Consistency;
 use super::guard::Client;
+use super::offers::RouteReads;
 use super::portal::{Portal, Progress, Running, Statement};
 use super::slow::Part;
 use super::{Failure, Session, StatementLog, metrics, report, rows};
@@ -52,6 +53,7 @@ pub(super) struct DerivedSettings {
     /// The client encoding.
     pub(super) encoding: CopyEncoding,
     pub(super) consistency: Consistency,
+    pub(super) route_reads: RouteReads,
 }
 
 impl DerivedSettings {
@@ -79,6 +81,7 @@ impl DerivedSettings {
             backslashes: settings.get("standard_conforming_strings") == "off",
             encoding: CopyEncoding::from_name(settings.get("client_encoding")).unwrap_or(CopyEncoding::Utf8),
             consistency: Consistency::of(settings),
+            route_reads: RouteReads::of(settings),
         }
     }
 
@@ -92,6 +95,7 @@ impl DerivedSettings {
     /// Writes a notice and returns true, unless `client_min_messages` suppresses it.
     fn write_notice(&self, severity: &str, notice: &SqlError, wire: &mut Wire) -> bool {
         let wanted = match severity {
+            _ if wire.omits_notices => false,
             // A routine queues LOG and DEBUG only if the client wants them.
             "INFO" | "LOG" | "DEBUG" => true,
             "WARNING" => self.warnings,

@@ -66,7 +66,7 @@ impl Session {
                 self.refresh();
                 self.restart_statement_timeout();
             }
-            self.refuse_in_failed(&one.kind)?;
+            self.check_allowed(&one.kind)?;
             self.await_commits(&one.kind, wire).await?;
             if n == 0 || is_masked {
                 self.activity.mark_running(if is_masked { &one.text } else { &one.source });
@@ -126,11 +126,12 @@ impl Session {
         Ok(Arc::new(Statement { parsed: Some(parsed), plan, of_cursor, declared, literals: Vec::new() }))
     }
 
-    pub(super) fn refuse_in_failed(&self, kind: &StatementKind) -> Result<(), SqlError> {
+    /// Refuses a statement that the state of the block, or a router's offer, does not allow.
+    pub(super) fn check_allowed(&self, kind: &StatementKind) -> Result<(), SqlError> {
         if self.block.state == State::Failed && !kind.is_transaction_exit() {
             return Err(in_failed_block());
         }
-        Ok(())
+        self.check_offer(kind)
     }
 
     async fn run_one(
@@ -143,6 +144,7 @@ impl Session {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1").into());
         }
         let kind = statement.kind();
+        self.check_offer(kind)?;
         let portal_of = |statement: &Arc<Statement>| Portal::new(statement, Vec::new(), Formats::Text);
         let mut portal = match self.is_query_on_replica(statement) {
             true => {

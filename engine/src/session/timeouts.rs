@@ -54,7 +54,7 @@ impl Session {
     /// Whether the router applies `idle_session_timeout`. A pooled connection is idle at other times than its
     /// clients.
     pub(super) fn leaves_idle_timeout_to_router(&self) -> bool {
-        self.pooled.is_some() && self.reports_outcomes()
+        (self.pooled.is_some() || self.routes_reads()) && self.reports_outcomes()
     }
 
     /// Returns how long the session may wait for the client's next message.

@@ -45,7 +45,7 @@ impl Session {
         use StatementKind as K;
         let statement = Arc::clone(&portal.statement);
         let kind = statement.kind();
-        self.refuse_in_failed(kind)?;
+        self.check_allowed(kind)?;
         // Release the locks that Parse took for another statement, because they could block this statement's own transactions.
         if std::mem::take(&mut self.block.only_planned) && !matches!(kind, K::Declare { .. }) {
             self.block.txn = None;
@@ -61,6 +61,7 @@ impl Session {
             | K::SetSnapshot(_) => Ok(Cow::Borrowed(self.run_transaction_control(kind, wire).await?)),
             // Boxed, so that the futures of frequent statements do not include the state of rare ones.
             _ => {
+                self.block.has_run_utility = true;
                 let done = Box::pin(self.run_other_utility(kind, portal, describe, wire)).await;
                 self.statements.follow_routines();
                 self.audit_standalone(&statement, &done);
@@ -140,12 +141,7 @@ impl Session {
                 copied
             }
             K::Listen(channel) => {
-                if self.is_on_replica() {
-                    let message = "LISTEN on a replica does not receive the writer's notifications";
-                    let warning = SqlError::new(sqlstate::WARNING, message)
-                        .hint("Connect to the writer to receive them.");
-                    self.notify("WARNING", &warning, wire);
-                }
+                self.guard.run(wire, pin!(self.mailbox.subscribe())).await?;
                 self.mailbox.listen(channel);
                 Ok("LISTEN".into())
             }
@@ -206,6 +202,7 @@ impl Session {
             }
             return self.set_modes(modes);
         }
+        self.block.has_run_utility = true;
         let mut settings = self.settings.lock();
         modes
             .settings()

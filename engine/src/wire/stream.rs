@@ -84,6 +84,8 @@ pub struct Wire {
     input: BytesMut,
     /// The write buffer, which [`super::backend`] appends messages to.
     pub out: BytesMut,
+    /// Whether the client has no use for notices.
+    pub(crate) omits_notices: bool,
     /// Output that is already in its final encoding and is sent before `out`.
     ready: BytesMut,
     recode: Option<EncodingConverter>,
@@ -91,6 +93,8 @@ pub struct Wire {
     channel_binding: Option<Vec<u8>>,
     bytes_in: u64,
     bytes_out: u64,
+    /// The part of the sent bytes that `bytes_out` no longer includes.
+    bytes_counted: u64,
 }
 
 impl Wire {
@@ -126,12 +130,14 @@ impl Wire {
             stream,
             input: BytesMut::with_capacity(READ_BYTES),
             out: BytesMut::with_capacity(READ_BYTES),
+            omits_notices: false,
             ready: BytesMut::new(),
             recode: None,
             frame_bytes_max,
             channel_binding: None,
             bytes_in: 0,
             bytes_out: 0,
+            bytes_counted: 0,
         }
     }
 
@@ -236,7 +242,13 @@ impl Wire {
 
     /// Returns the bytes received and sent since the last call.
     pub fn take_byte_counts(&mut self) -> (u64, u64) {
+        self.bytes_counted += self.bytes_out;
         (std::mem::take(&mut self.bytes_in), std::mem::take(&mut self.bytes_out))
+    }
+
+    /// Returns the size of all output so far, whether or not it has been sent.
+    pub(crate) fn bytes_written(&self) -> u64 {
+        self.bytes_counted + self.bytes_out + (self.ready.len() + self.out.len()) as u64
     }
 
     /// Returns the next frame if it is already completely buffered.

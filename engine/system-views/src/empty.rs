@@ -44,11 +44,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
          most_common_elem_freqs _float4, elem_count_histogram _float4",
     ),
     (
-        12_118,
-        "pg_ident_file_mappings",
-        "map_number int4 17.., file_name text 17.., line_number int4, map_name text, sys_name text, pg_username text, error text",
-    ),
-    (
         12_232,
         "pg_stat_slru",
         "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, blks_exists int8, flushes int8, \

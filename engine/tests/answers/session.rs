@@ -66,6 +66,8 @@ impl<S: Read + Write> Session<S> {
             let mut body = vec![0; u32::from_be_bytes(length) as usize - 4];
             self.stream.read_exact(&mut body).expect("a whole message");
             match tag {
+                // The router's WebSocket asks every client for a password.
+                b'R' if body == 3u32.to_be_bytes() => self.send(b"p", b"\0"),
                 b'T' => has_result = true,
                 b'D' => answer.rows.extend(row(&body).split('\n').map(str::to_owned)),
                 b'd' => copied.extend(&body),

@@ -161,7 +161,7 @@ pub use numeric::Numeric;
 pub use postgres_version::PostgresVersion;
 pub use range::{Bound, Multirange, Range};
 pub use record::{Record, RowField, RowShape, dissimilar_fields};
-pub use regular::{regex_matches, regex_matches_in};
+pub use regular::{regex_first_group, regex_matches, regex_matches_in};
 pub use sextant_pgwire::password;
 pub use string::{Text, as_utf8};
 pub use text::{coerce_length, decode_text, encode_text, to_text};

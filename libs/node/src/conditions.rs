@@ -57,6 +57,8 @@ pub enum Kind {
     SizeLimit,
     /// A volume's writes are slowed by its rate limit.
     WriteRateLimit,
+    /// The keys of a token issuer cannot be loaded.
+    TokenKeys,
     /// A kind that only a newer build knows.
     #[serde(other)]
     Unknown,

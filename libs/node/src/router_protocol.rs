@@ -28,6 +28,60 @@ pub const RESUME: &str = "sextant.resume";
 /// the nonce under the grant's key, and then the grant's text.
 pub const GRANT_REQUEST: i32 = 0x5358;
 
+/// The startup parameter, and the ParameterStatus with which an engine agrees, for all that follows here. Release 0.4.0 knows none
+/// of it.
+pub const EXTENSIONS: &str = "sextant.extensions";
+/// The ParameterStatus with the identity that a provider has given the client. A router does not interpret it.
+pub const IDENTITY: &str = "sextant.identity";
+/// The type of the message that gives a pooled connection another client's identity. It has the pool's secret and the value of
+/// [`IDENTITY`] as strings, and no reply.
+pub const IDENTITY_TAG: u8 = b'i';
+/// The startup parameter that limits the replies to one request, in bytes. A statement that exceeds it fails before its transaction
+/// can commit, with the routine [`RESPONSE_TOO_LARGE`]. Such a session cannot use COPY.
+pub const RESPONSE_BYTES_MAX: &str = "sextant.response_bytes_max";
+pub const RESPONSE_TOO_LARGE: &str = "ResponseTooLarge";
+/// The ParameterStatus that precedes ReadyForQuery while `sextant.route_reads` is on. It has an LSN that covers all that the session
+/// has seen. While a replica's block has done nothing, a space and the statement that would begin it elsewhere follow. An empty
+/// value says that the setting is off.
+pub const PLACEMENT: &str = "sextant.placement";
+/// The startup parameter, and the ParameterStatus with which a replica agrees, of a connection for [`Offer`]s.
+pub const OFFERS: &str = "sextant.offers";
+/// The routines of the errors with which a replica declines an [`Offer`]. It has committed nothing.
+pub const NEEDS_WRITER: &str = "NeedsWriter";
+pub const REPLICA_BEHIND: &str = "ReplicaBehind";
+
+/// The message that offers the next request to a replica, in the writer's place. It has no reply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Offer {
+    /// The request must see the log up to this LSN.
+    pub position: u64,
+    /// Whether the router can still send the request to the writer, so that the replica need not wait long for that position.
+    pub can_move: bool,
+}
+
+impl Offer {
+    pub const TAG: u8 = b'o';
+
+    #[must_use]
+    pub fn new(position: u64, can_move: bool) -> Offer {
+        Offer { position, can_move }
+    }
+
+    #[must_use]
+    pub fn encode(self) -> [u8; 9] {
+        let mut body = [u8::from(self.can_move); 9];
+        body[..8].copy_from_slice(&self.position.to_be_bytes());
+        body
+    }
+
+    #[must_use]
+    pub fn decode(body: &[u8]) -> Option<Offer> {
+        let (position, &[can_move]) = body.split_first_chunk()? else { return None };
+        Some(Offer::new(u64::from_be_bytes(*position), can_move != 0))
+    }
+}
+
 /// How a router can find out whether a session has committed anything. A report takes effect with the next
 /// CommandComplete or ReadyForQuery, and covers all that follows that message. It precedes a CommandComplete
 /// only if the previous receipt was used.

@@ -13,6 +13,8 @@ use crate::sql_certificates;
 pub const VOLUME_PARAMETER: &str = "sextant.volume";
 /// The startup parameter that keeps an engine from offering SCRAM channel binding.
 pub const NO_BINDING_PARAMETER: &str = "sextant.no_channel_binding";
+/// The longest message with a token or a grant. It has room for a token of 65,535 bytes, as in PostgreSQL.
+pub const SECRET_MESSAGE_BYTES_MAX: usize = 65_535 + 64;
 /// The protocol's name in ALPN.
 const ALPN: &[u8] = b"postgresql";
 

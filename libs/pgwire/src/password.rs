@@ -123,13 +123,27 @@ impl Debug for Scram {
 
 impl Scram {
     fn new(password: &str, salt: Vec<u8>, iterations: u32) -> Scram {
-        // As in PostgreSQL, a password that SASLprep rejects is used as raw bytes.
-        let prepared = saslprep(password);
-        let password = prepared.as_deref().unwrap_or(password);
-        let salted: Key = pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password.as_bytes(), &salt, iterations);
+        let salted = salted_password(password, &salt, iterations);
         let stored_key = hash(&hmac_sha256(&salted, &[b"Client Key"]));
         Scram { iterations, salt, stored_key, server_key: hmac_sha256(&salted, &[b"Server Key"]) }
     }
+}
+
+fn salted_password(password: &str, salt: &[u8], iterations: u32) -> Key {
+    // As in PostgreSQL, a password that SASLprep rejects is used as raw bytes.
+    let prepared = saslprep(password);
+    pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(
+        prepared.as_deref().unwrap_or(password).as_bytes(),
+        salt,
+        iterations,
+    )
+}
+
+/// Derives the SCRAM ClientKey, which takes milliseconds. Returns `None` for an iteration count that would take much longer.
+#[must_use]
+pub fn client_key(password: &str, salt: &[u8], iterations: u32) -> Option<Key> {
+    let derive = || hmac_sha256(&salted_password(password, salt, iterations), &[b"Client Key"]);
+    (1..=ITERATIONS_MAX).contains(&iterations).then(derive)
 }
 
 /// Applies SASLprep (RFC 4013) as libpq does, or returns `None` if it rejects the password. Unlike the RFC, libpq checks the

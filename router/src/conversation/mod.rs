@@ -7,6 +7,7 @@
 //! | `unanswered` | the messages that the engine has been sent and has not answered |
 //! | `statements` | what a message does to the transaction block, according to the SQL parser |
 //! | `loss` | decides what became of the unanswered messages of a lost engine |
+//! | `placement` | decides which requests are offered to a replica, and what its replies say |
 //! | `stand_in` | answers the messages that must not reach an engine |
 //!
 //! A request is what one ReadyForQuery answers: a Query, a FunctionCall, or the messages up to a Sync.
@@ -20,6 +21,7 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod loss;
+pub(crate) mod placement;
 mod stand_in;
 mod statements;
 #[cfg(test)]
@@ -37,7 +39,7 @@ use self::loss::Verdict;
 use self::stand_in::Skipping;
 use self::unanswered::Unanswered;
 use crate::errors::{RouterError, is_engine_end};
-use crate::session_state::{ParameterKind, SessionState};
+use crate::session_state::{ParameterKind, SessionState, run_quietly};
 
 /// The ReadyForQuery status outside a transaction block.
 pub(crate) const IDLE: u8 = b'I';
@@ -55,6 +57,9 @@ pub(crate) struct Link {
     /// The engine's volume. An engine of release 0.3.0 names none, and reports neither receipts nor blocks.
     pub(crate) volume: Option<u64>,
     pub(crate) receipt: ReceiptReport,
+    /// Whether the engine knows the extensions of release 0.5.0.
+    pub(crate) has_extensions: bool,
+    pub(crate) takes_offers: bool,
 }
 
 impl Link {
@@ -67,6 +72,8 @@ impl Link {
     pub(crate) fn record(&mut self, report: &ParameterKind) {
         match *report {
             ParameterKind::Volume(volume) => self.volume = Some(volume),
+            ParameterKind::Extensions => self.has_extensions = true,
+            ParameterKind::TakesOffers => self.takes_offers = true,
             ParameterKind::Receipt(receipt) if receipt != ReceiptReport::Unused => self.receipt = receipt,
             _ => {}
         }
@@ -112,6 +119,8 @@ pub(crate) enum Relay {
     Hide,
     /// Hide the message, which reports a commit at this LSN.
     Commit(u64),
+    /// Hide the message, which reports an LSN that later reads must not be behind.
+    Position(u64),
     /// Hide the message, and call [`Conversation::lose_engine`].
     EngineEnds,
     /// Pass the message on, and end the session.
@@ -127,8 +136,10 @@ pub(crate) struct Conversation {
     next_receipt: Option<ReceiptReport>,
     /// The transaction block as the client knows it. Without a link, it has been rolled back.
     block: BlockReport,
-    /// Whether a new connection has yet to be given the failed block that the client is in.
-    owes_failed_block: bool,
+    /// Whether a new connection has yet to be given the block that the client is in. It is a failed one, unless it is moving.
+    owes_block: bool,
+    /// The statement that begins the client's block again, while that moves from a replica to the writer.
+    moving_block: Option<String>,
     /// Whether the failed block consists of nothing but its failed BEGIN, which the client may then repeat.
     may_repeat_begin: bool,
     progress: Progress,
@@ -177,7 +188,7 @@ impl Conversation {
     /// Continues on a connection that has the session's state and no open transaction.
     pub(crate) fn attach(&mut self, link: Link) {
         (self.link, self.next_receipt) = (Some(link), None);
-        self.owes_failed_block = self.block.status != IDLE;
+        self.owes_block = self.block.status != IDLE;
     }
 
     /// Gives up the connection of an idle session.
@@ -187,6 +198,7 @@ impl Conversation {
 
     /// Fails the request for which no connection was found.
     pub(crate) fn refuse(&mut self, error: RouterError) {
+        self.moving_block = None;
         (self.withheld, self.verdict) = (1, Verdict::Refused(Box::new(error)));
     }
 
@@ -208,9 +220,10 @@ impl Conversation {
         if self.link.is_none() {
             return self.step_without_engine();
         }
-        if std::mem::take(&mut self.owes_failed_block) {
+        if std::mem::take(&mut self.owes_block) {
             self.push_internal_request();
-            return Some(Step::Forward(packet::query(ENTER_FAILED_BLOCK)));
+            let begin = self.moving_block.take().map(|statement| run_quietly(&statement));
+            return Some(Step::Forward(begin.unwrap_or_else(|| packet::query(ENTER_FAILED_BLOCK))));
         }
         let message = self.pending.pop_front()?;
         self.unanswered.push(&message);
@@ -246,6 +259,7 @@ impl Conversation {
         match self.state.record_parameter_status(body) {
             ParameterKind::ForClient => return Relay::Pass,
             ParameterKind::Commit(lsn) => return Relay::Commit(lsn),
+            ParameterKind::Position(lsn) => return Relay::Position(lsn),
             ParameterKind::Receipt(ReceiptReport::Unused) => self.record_no_effect(),
             ParameterKind::Receipt(receipt) => self.next_receipt = Some(receipt),
             ParameterKind::Block(block) if !self.unanswered.is_internal() => {

@@ -129,6 +129,9 @@ impl Conversation {
     }
 
     fn needs_engine(&self, message: &Bytes) -> bool {
+        if self.moving_block.is_some() {
+            return true;
+        }
         if self.withheld > 0 || self.skipping.is_some() || self.progress.is_implicit {
             return false;
         }

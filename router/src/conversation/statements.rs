@@ -1,5 +1,5 @@
 //! Finds out what client messages do to the transaction block, with the engines' own SQL parser. Only messages
-//! that no engine will answer are parsed.
+//! that no engine will answer are parsed, and those with several statements that a replica might run.
 
 use std::collections::BTreeMap;
 

@@ -40,6 +40,11 @@ impl Unanswered {
         self.messages.iter().any(Option::is_some)
     }
 
+    /// Whether the last message of a request awaits its reply.
+    pub(super) fn has_whole_request(&self) -> bool {
+        self.messages.back().and_then(Option::as_ref).is_some_and(|last| ends_request(last[0]))
+    }
+
     /// Whether the next reply belongs to a request of the router's own.
     pub(super) fn is_internal(&self) -> bool {
         matches!(self.messages.front(), Some(None))

@@ -30,10 +30,10 @@ fn cancelled() -> RouterError {
 }
 
 impl Session {
-    /// Connects to the session's first engine and forwards the startup messages to the client.
-    pub(super) async fn begin(&mut self) -> Result<(), SessionEnd> {
+    /// Connects to the session's first engine. Returns the startup messages for the client.
+    pub(crate) async fn log_in(&mut self) -> Result<Vec<Bytes>, SessionEnd> {
         let volume = Arc::clone(&self.volume);
-        let turn = match self.router.options.pool {
+        let turn = match self.pool_limits() {
             Some(_) => volume.pools.logins.acquire().await.ok(),
             None => None,
         };
@@ -42,17 +42,16 @@ impl Session {
             drop(turn);
             std::future::pending().await
         };
-        let (backend, session_state, greeting) = tokio::select! {
+        let (backend, session_state, mut greeting) = tokio::select! {
             found = self.find_engine(self.side, Instant::now(), true) => found?,
             never = end_turn => never,
         };
+        self.credentials = None;
         self.use_backend(backend);
         self.conversation.state = session_state;
         self.join_pool();
-        greeting.into_iter().for_each(|message| self.client.send(message));
-        self.client.send(packet::key(self.key.process, self.key.secret));
-        self.client.send(packet::ready(IDLE));
-        Ok(())
+        greeting.extend([packet::key(self.key.process, self.key.secret), packet::ready(IDLE)]);
+        Ok(greeting)
     }
 
     pub(super) fn use_backend(&mut self, backend: Box<Backend>) {
@@ -84,7 +83,12 @@ impl Session {
             let connecting = pin!(async {
                 match self.pooling {
                     Some(_) => self.borrow_connection(next).await,
-                    None => Box::pin(self.reconnect_and_restore(next)).await.map(Ok),
+                    None => {
+                        if !(self.has_parked_writer() && Box::pin(self.unpark_writer(next)).await?) {
+                            Box::pin(self.reconnect_and_restore(next)).await?;
+                        }
+                        Ok(Ok(()))
+                    }
                 }
             });
             tokio::select! {
@@ -152,13 +156,17 @@ impl Session {
     }
 
     /// Returns the credentials for authenticating the session without its client.
-    fn relogin_credentials(&self) -> Login {
+    pub(super) fn relogin_credentials(&self) -> Login {
         let (state, recipient, mut chance) = (&self.conversation.state, &self.router.recipient, [0; 18]);
         let key = match &self.pooling {
             Some(pooling) => *pooling.group.key.lock(),
             None => state.login().and_then(|sealed| recipient.open(sealed)),
         };
-        let key = key.filter(|_| getrandom::fill(&mut chance).is_ok());
+        let is_random = getrandom::fill(&mut chance).is_ok();
+        if let Some(credentials) = self.credentials.clone().filter(|_| is_random) {
+            return Login::with_credentials(credentials, chance);
+        }
+        let key = key.filter(|_| is_random);
         let grant = state.grant().and_then(|(text, sealed)| Some((text.to_owned(), recipient.open(sealed)?)));
         Login::new(key, grant, chance)
     }
@@ -183,13 +191,21 @@ impl Session {
                 let _ = timeout(left, engines.changed()).await;
                 continue;
             };
-            let who = match is_new {
+            let who = match is_new && self.credentials.is_none() {
                 true => Authenticator::Client(&mut self.client),
                 false => Authenticator::Router(self.relogin_credentials()),
             };
             let begun = Backend::begin(&engine, &self.opening, side == RouterPort::Writer, who).await;
             why = match begun {
+                Ok(StartupOutcome::Started(backend, ..))
+                    if self.is_request && !backend.link.has_extensions =>
+                {
+                    let message =
+                        format!("SQL over HTTP needs version 0.5.0 or later on engine {}", engine.instance);
+                    return Err(fatal("0A000", message, "Upgrade the engines, or use a WebSocket."));
+                }
                 Ok(StartupOutcome::Started(backend, session_state, greeting)) => {
+                    self.volume.reads.observe(backend.link.volume, session_state.position);
                     return Ok((backend, *session_state, greeting));
                 }
                 Ok(StartupOutcome::Refused(error)) => return Err(SessionEnd::WithError(error)),

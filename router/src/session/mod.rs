@@ -4,6 +4,8 @@
 mod connect;
 mod inquiry;
 mod pooling;
+mod request;
+mod routing;
 
 use std::io;
 use std::sync::Arc;
@@ -11,18 +13,22 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use sextant_node::client_switch::{self, POOL_PARAMETER};
-use sextant_node::router_protocol::{COMMIT_POSITION_TAG, OUTCOMES};
+use sextant_node::router_protocol::{COMMIT_POSITION_TAG, EXTENSIONS, IDENTITY_TAG, OUTCOMES, Offer};
 use sextant_pgwire::packet::{self, HEADER, InvalidMessage};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
+pub(crate) use self::request::Admission;
+use self::routing::Placed;
 use crate::backend::Backend;
 use crate::conn::Conn;
 use crate::conversation::{Answer, Conversation, OUTCOME_UNKNOWN, Relay, Resolution, Step};
 use crate::engines::{Advice, State};
 use crate::errors::RouterError;
 use crate::keys::{CancelTarget, Key};
+use crate::login::Credentials;
 use crate::opening::Opening;
+use crate::pool::PoolLimits;
 use crate::run::{Route, Router, RouterPort};
 use crate::volumes::Volume;
 use crate::{login, metrics, session_state};
@@ -73,6 +79,15 @@ enum Loss {
     Broken,
 }
 
+/// How a client reaches the router.
+pub(crate) enum Access {
+    /// The client answers the engine's challenges itself.
+    Socket,
+    WebSocket(Credentials),
+    /// The session serves one HTTP request.
+    Request(Credentials),
+}
+
 /// A client's session and its current engine connection.
 pub(crate) struct Session {
     router: Arc<Router>,
@@ -102,6 +117,14 @@ pub(crate) struct Session {
     last_connection: Option<CancelTarget>,
     /// Counts a session that cannot use its pool.
     unpooled: Option<metrics::GaugeGuard>,
+    /// What a web client has given the router, until its login.
+    credentials: Option<Credentials>,
+    /// Whether the session serves one HTTP request.
+    is_request: bool,
+    /// Present once the session has had a request under `sextant.route_reads`.
+    routing: Option<Box<routing::Routing>>,
+    /// Whether the client's input waits for the end of a request on a replica.
+    is_holding: bool,
 }
 
 /// The event that woke the session's loop.
@@ -126,19 +149,30 @@ async fn until(time: Option<Instant>) {
 }
 
 impl Session {
-    /// Serves a client that has sent its startup packet, until the session ends.
-    pub(crate) async fn serve(Route { router, side, volume }: Route, client: Conn, mut opening: Opening) {
+    /// Creates the session of a client that has sent its startup packet.
+    pub(crate) fn new(route: Route, client: Conn, mut opening: Opening, access: Access) -> Session {
         for (name, value) in [
             (session_state::ROUTER_SETTING, "on"),
             (OUTCOMES, "on"),
-            (login::ROUTER_KEY_PARAMETER, &router.recipient.public),
+            (EXTENSIONS, "on"),
+            (login::ROUTER_KEY_PARAMETER, &route.router.recipient.public),
         ] {
             opening.packet = packet::with_setting(&opening.packet, name, value);
         }
-        if router.options.pool.is_some() {
-            opening.packet = packet::with_setting(&opening.packet, POOL_PARAMETER, "on");
+        let mut session = Session::with_opening(route, client, opening);
+        (session.is_request, session.credentials) = match access {
+            Access::Socket => (false, None),
+            Access::WebSocket(credentials) => (false, Some(credentials)),
+            Access::Request(credentials) => (true, Some(credentials)),
+        };
+        if session.pool_limits().is_some() {
+            session.opening.packet = packet::with_setting(&session.opening.packet, POOL_PARAMETER, "on");
         }
-        let mut session = Session {
+        session
+    }
+
+    fn with_opening(Route { router, side, volume }: Route, client: Conn, opening: Opening) -> Session {
+        Session {
             side,
             client,
             volume,
@@ -156,25 +190,48 @@ impl Session {
             pooling: None,
             last_connection: None,
             unpooled: None,
+            credentials: None,
+            is_request: false,
+            routing: None,
+            is_holding: false,
             router,
+        }
+    }
+
+    fn pool_limits(&self) -> Option<PoolLimits> {
+        self.router.options.pool.or(self.is_request.then_some(PoolLimits::IMPLIED))
+    }
+
+    /// Logs the client in, and serves it until the session ends.
+    pub(crate) async fn serve(mut self) {
+        let _counted = metrics::session(self.side);
+        let end = match Box::pin(self.log_in()).await {
+            Ok(greeting) => {
+                greeting.into_iter().for_each(|message| self.client.send(message));
+                self.run().await
+            }
+            Err(end) => Err(end),
         };
-        let _counted = metrics::session(side);
+        self.close(end).await;
+    }
+
+    /// Delivers the last messages to both sides.
+    async fn close(&mut self, end: Result<(), SessionEnd>) {
         let mut owes_output = false;
-        if let Err(SessionEnd::WithError(error)) = session.run().await {
-            session.client.send(error);
+        if let Err(SessionEnd::WithError(error)) = end {
+            self.client.send(error);
             owes_output = true;
         }
-        if owes_output || session.has_terminated {
-            let _ = timeout(Duration::from_secs(5), session.client.flush()).await;
+        if owes_output || self.has_terminated {
+            let _ = timeout(Duration::from_secs(5), self.client.flush()).await;
         }
         // Deliver the client's last messages to the engine even though the client is gone.
-        if let Some(backend) = &mut session.backend {
+        if let Some(backend) = self.backend.as_mut().filter(|_| !self.is_request) {
             let _ = timeout(Duration::from_secs(1), backend.conn.flush()).await;
         }
     }
 
     async fn run(&mut self) -> Result<(), SessionEnd> {
-        Box::pin(self.begin()).await?;
         // The wait for changes lasts across iterations, because starting it takes locks that all sessions share.
         let watched = |(mut engines, mut stop): (watch::Receiver<State>, watch::Receiver<bool>)| async move {
             tokio::select! {
@@ -187,6 +244,8 @@ impl Session {
         let mut is_stopping = *stop.borrow();
         let mut changes = std::pin::pin!(watched((self.volume.engines.watch(), stop)));
         let mut idle_deadline = None;
+        // A client may have sent its first request without waiting for its login.
+        self.process_client_input().await?;
         loop {
             let idle_limit = self.conversation.state.idle_limit.filter(|_| self.conversation.is_idle());
             idle_deadline = idle_limit.map(|limit| idle_deadline.unwrap_or_else(|| Instant::now() + limit));
@@ -211,7 +270,8 @@ impl Session {
             let engine_is_behind =
                 self.backend.as_ref().is_some_and(|backend| backend.conn.has_pending_output());
             // After Terminate, the client may shut down its sending side and still wait for replies.
-            let reads_client = !engine_is_behind && !self.has_terminated;
+            let is_full = self.is_holding && self.client.input.len() >= CLIENT_PART;
+            let reads_client = !engine_is_behind && !self.has_terminated && !is_full;
             let event = tokio::select! {
                 biased;
                 ready = engine_ready(self.backend.as_deref(), !self.client.has_pending_output()) => {
@@ -251,11 +311,22 @@ impl Session {
                     ));
                 }
             };
-            match loss {
-                Some(loss) => Box::pin(self.lose(loss)).await?,
-                // The engine is about to close a connection on which it was sent Terminate.
-                None if self.has_terminated => {}
-                None => self.return_connection(),
+            self.settle(loss).await?;
+            if self.is_holding && !self.conversation.awaits_request_end() {
+                Box::pin(self.process_client_input()).await?;
+            }
+        }
+    }
+
+    /// Handles the loss of the engine, or else gives up a connection that the session no longer needs.
+    async fn settle(&mut self, loss: Option<Loss>) -> Result<(), SessionEnd> {
+        match loss {
+            Some(loss) => Box::pin(self.lose(loss)).await,
+            // The engine is about to close a connection on which it was sent Terminate.
+            None if self.has_terminated => Ok(()),
+            None => {
+                self.return_connection();
+                self.release_replica()
             }
         }
     }
@@ -307,6 +378,7 @@ impl Session {
 
     /// Processes the client's buffered messages.
     async fn process_client_input(&mut self) -> Result<(), SessionEnd> {
+        self.is_holding = false;
         loop {
             if self.client_rest.0 > 0 {
                 let part = self.client.input.len().min(self.client_rest.0);
@@ -325,8 +397,15 @@ impl Session {
             if there < len && there < CLIENT_PART {
                 return Ok(());
             }
+            if self.may_place_request() {
+                match Box::pin(self.place_request()).await? {
+                    Placed::NotOffered => {}
+                    Placed::Taken => continue,
+                    Placed::Waiting => return Ok(()),
+                }
+            }
             let message = self.client.input.split_to(len.min(there)).freeze();
-            if matches!(tag, client_switch::TAG | COMMIT_POSITION_TAG) {
+            if matches!(tag, client_switch::TAG | COMMIT_POSITION_TAG | IDENTITY_TAG | Offer::TAG) {
                 return Err(InvalidMessage.into());
             }
             self.client_rest = (len - message.len(), false);
@@ -366,7 +445,11 @@ impl Session {
     /// Before a transaction with `sextant.read_consistency = session`, makes the replica wait for the newest
     /// acknowledged commit.
     fn await_own_commits(&mut self) {
-        let Some(backend) = self.backend.as_mut().filter(|backend| backend.engine.epoch.is_none()) else {
+        let Some(backend) = self
+            .backend
+            .as_mut()
+            .filter(|backend| backend.engine.epoch.is_none() && !backend.link.takes_offers)
+        else {
             return;
         };
         let lsn = self.volume.acknowledged();
@@ -383,7 +466,7 @@ impl Session {
     /// Reads from the engine and processes its messages.
     fn process_engine_input(&mut self) -> Result<Option<Loss>, SessionEnd> {
         let Some(backend) = &mut self.backend else { return Ok(None) };
-        let conn = &mut backend.conn;
+        let (conn, link) = (&mut backend.conn, backend.link);
         let is_over = match conn.try_read() {
             Ok(read) => read == Some(0),
             Err(_) => true,
@@ -410,13 +493,17 @@ impl Session {
                 }
                 break;
             }
+            if let Some(routing) = self.routing.as_mut().filter(|_| tag == b'E' && link.takes_offers) {
+                routing.follow_error(&rest[HEADER..len], &self.volume);
+            }
             match self.conversation.on_engine_message(tag, &rest[HEADER..len]) {
                 Relay::Pass => {
                     passed += len;
                     continue;
                 }
                 Relay::Hide => {}
-                Relay::Commit(lsn) => self.volume.saw_commit(lsn),
+                Relay::Commit(lsn) => self.volume.saw_commit(link.volume, lsn),
+                Relay::Position(lsn) => self.volume.reads.observe(link.volume, lsn),
                 Relay::EngineEnds => {
                     loss = Some(Loss::Ended);
                     break;
@@ -443,6 +530,7 @@ impl Session {
         self.key.set_target(None);
         (self.last_words, self.client_rest.1, self.is_moving) = (None, false, false);
         self.has_lost_engine = true;
+        self.routing.iter_mut().for_each(|routing| routing.forget_connection());
         if loss == Loss::Broken {
             self.volume.engines.report_unreachable(&backend.engine);
         }
@@ -454,7 +542,7 @@ impl Session {
                 self.client.try_flush()?;
                 let answer = self.inquire(question).await;
                 if let Answer::BlockCommitted(lsn) = answer {
-                    self.volume.saw_commit(lsn);
+                    self.volume.saw_commit(Some(question.volume), lsn);
                 }
                 self.conversation.resolve(answer)
             }

@@ -3,10 +3,10 @@
 //! Invariants: a connection returns to its pool only between transactions, with nothing in flight and no state that must stay. A client's
 //! request is sent only once the connection has that client's settings, roles, prepared statements and sequence values.
 
-use std::net::SocketAddr;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
+use sextant_node::router_protocol::IDENTITY_TAG;
 use sextant_pgwire::packet::{self, HEADER};
 use tokio::time::{Instant, sleep};
 
@@ -21,14 +21,12 @@ use crate::pool::{Group, Place, Pool, Shared, exhausted};
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const REOPEN_INTERVAL: Duration = Duration::from_millis(200);
 
-type Connection = (Box<Backend>, Box<Shared>);
+pub(super) type Connection = (Box<Backend>, Box<Shared>);
 
 /// A session's membership in a pool.
 pub(super) struct Pooling {
     pool: Arc<Pool>,
     pub(super) group: Arc<Group>,
-    /// The client's address, if engines are told addresses.
-    address: Option<SocketAddr>,
     /// The pool's record of the session's connection, and the session's place. A pinned session is counted instead.
     borrowed: Option<(Box<Shared>, Result<Place, GaugeGuard>)>,
 }
@@ -39,6 +37,11 @@ fn cannot_switch(what: &str) -> SessionEnd {
 }
 
 impl Pooling {
+    /// Returns the membership of another session of the same login.
+    pub(super) fn another(&self) -> Pooling {
+        Pooling { pool: Arc::clone(&self.pool), group: Arc::clone(&self.group), borrowed: None }
+    }
+
     /// Gives up the place of a connection that is gone.
     pub(super) fn forget_connection(&mut self) {
         self.borrowed = None;
@@ -49,7 +52,7 @@ impl Session {
     /// Makes a client that has just logged in a member of its pool, and closes its own connection. A client keeps that connection if
     /// the engine cannot switch clients, or if the router could not log in for it.
     pub(super) fn join_pool(&mut self) {
-        let (Some(limits), Some(backend)) = (self.router.options.pool, &mut self.backend) else { return };
+        let (Some(limits), Some(backend)) = (self.pool_limits(), &mut self.backend) else { return };
         let state = &mut self.conversation.state;
         let key = state.login().and_then(|sealed| self.router.recipient.open(sealed));
         if state.pool_secret.is_none() {
@@ -68,11 +71,12 @@ impl Session {
         backend.terminate();
         self.backend = None;
         self.key.set_target(None);
-        let (pool, group) = self.volume.pools.join(self.side, (&self.opening, state), limits);
+        let settings = state.digests().settings;
+        let (pool, group) =
+            self.volume.pools.join(self.side.name(), (&self.opening, state, settings), limits);
         self.conversation.detach();
         *group.key.lock() = key;
-        let address = self.client.stream.peer_addr().ok().filter(|_| self.router.config.proxy_protocol);
-        self.pooling = Some(Pooling { pool, group, address, borrowed: None });
+        self.pooling = Some(Pooling { pool, group, borrowed: None });
     }
 
     /// Borrows a connection for a request that starts with the message `next`. The inner error fails only that request.
@@ -150,7 +154,7 @@ impl Session {
     fn idle_connection(&self) -> Option<Connection> {
         let Pooling { pool, group, .. } = self.pooling.as_ref()?;
         let engines = &self.volume.engines;
-        std::iter::from_fn(|| pool.take(group)).find_map(|(mut backend, shared)| {
+        std::iter::from_fn(|| pool.take(group, |_| true)).find_map(|(mut backend, shared)| {
             let is_usable = !self.should_move(&backend, false)
                 && engines.advice(&backend.engine) == Advice::Stay
                 && matches!(backend.conn.try_read(), Ok(None));
@@ -159,7 +163,7 @@ impl Session {
     }
 
     async fn open_pooled_connection(&mut self, began: Instant) -> Result<Connection, SessionEnd> {
-        let (backend, mut initial, _) = self.find_engine(self.side, began, false).await?;
+        let (backend, initial, _) = self.find_engine(self.side, began, false).await?;
         let group = self
             .pooling
             .as_ref()
@@ -167,23 +171,26 @@ impl Session {
             .map(|pooling| Arc::clone(&pooling.group));
         let group =
             group.ok_or_else(|| cannot_switch("a session on an engine that does not support pooling"))?;
-        let (held, counted) = (initial.digests(), GaugeGuard::new(&metrics::POOL_CONNECTIONS));
-        Ok((
-            backend,
-            Box::new(Shared { group, initial, held, commit: 0, last_client: None, _counted: counted }),
-        ))
+        Ok((backend, Shared::new(group, initial)))
     }
 
     /// Gives a connection this session's state. Returns false if the connection has failed.
-    async fn switch_connection(
+    pub(super) async fn switch_connection(
         &mut self,
         backend: &mut Backend,
         shared: &mut Shared,
     ) -> Result<bool, SessionEnd> {
         let state = &mut self.conversation.state;
-        let address = self.pooling.as_ref().and_then(|pooling| pooling.address);
         let secret = shared.initial.pool_secret.as_deref().unwrap_or_default();
-        backend.conn.send(state.switch_message(secret, address, shared.held));
+        backend.conn.send(state.switch_message(secret, self.opening.client, shared.held));
+        if state.identity != shared.identity {
+            // A connection that cannot be rid of another client's identity is not used.
+            let Some(identity) = &state.identity else { return Ok(false) };
+            backend.conn.send(packet::message(IDENTITY_TAG, |out| {
+                [secret, identity].into_iter().for_each(|text| packet::put_text(out, text))
+            }));
+            shared.identity = Some(identity.clone());
+        }
         if state.commit != shared.commit {
             backend.set_commit_position(state.commit);
         }
@@ -208,6 +215,9 @@ impl Session {
 
     /// Returns the session's connection to its pool if the session is between transactions, unless the session must keep it.
     pub(super) fn return_connection(&mut self) {
+        if self.is_on_replica() {
+            return;
+        }
         let (Some(Pooling { pool, borrowed, .. }), Some(backend)) = (&mut self.pooling, &self.backend) else {
             return;
         };

@@ -16,7 +16,7 @@
 //! | `sextant.pool`, `sextant.sequences` | on a pooled connection: the secret for switching clients; `currval` and `lastval` |
 //! | any other `sextant.NAME` | state that the router cannot restore, so a new session must report the same value by itself |
 //! | `sextant.login`, `sextant.grant` | the encrypted keys for re-authentication; see [`crate::login`] |
-//! | `sextant.outcomes`, `sextant.receipt`, `sextant.block`, `sextant.idle_limit` | see [`sextant_node::router_protocol`] |
+//! | `sextant.outcomes`, `sextant.receipt`, `sextant.block`, `sextant.idle_limit`, `sextant.identity`, `sextant.placement` | see [`sextant_node::router_protocol`] |
 //!
 //! These messages are always in UTF-8, and are not forwarded to the client. An engine that does not send `sextant.kept` is too old for its sessions to be
 //! moved.
@@ -35,13 +35,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_node::client_switch::SwitchedStatement;
 use sextant_node::router_protocol::{
-    BLOCK, BlockReport, GRANT, IDLE_LIMIT, OUTCOMES, RECEIPT, RESUME, ReceiptReport,
+    BLOCK, BlockReport, EXTENSIONS, GRANT, IDENTITY, IDLE_LIMIT, OFFERS, OUTCOMES, PLACEMENT, RECEIPT,
+    RESUME, ReceiptReport,
 };
 use sextant_pgwire::packet;
 use sextant_pgwire::password::{Key, hmac_sha256};
 
 use self::restore::SETTER;
-pub(crate) use self::restore::await_commit;
+pub(crate) use self::restore::{await_commit, run_quietly};
 
 /// The startup setting that tells an engine that its client is a router.
 pub(crate) const ROUTER_SETTING: &str = "sextant.router";
@@ -78,6 +79,11 @@ pub(crate) struct Digests {
     pub(crate) statements: Key,
 }
 
+impl Digests {
+    /// Stands for a state that the router has not followed. It differs from every client's.
+    pub(crate) const UNKNOWN: Digests = Digests { settings: [0; 32], statements: [0; 32] };
+}
+
 /// The state needed to recreate a session on another engine.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SessionState {
@@ -104,6 +110,14 @@ pub(crate) struct SessionState {
     login: Option<String>,
     /// The text of the login's grant, and its encrypted key.
     grant: Option<String>,
+    /// The identity that a provider has given the client.
+    pub(crate) identity: Option<String>,
+    /// Whether `sextant.route_reads` is on.
+    pub(crate) routes_reads: bool,
+    /// The last reported LSN that covers all that the session has seen.
+    pub(crate) position: u64,
+    /// While the session's block on a replica has done nothing, the statement that begins an equal one.
+    pub(crate) unused_block: Option<String>,
     /// The LSN of the session's last commit, or 0.
     pub(crate) commit: u64,
     /// The value of `idle_session_timeout`, if the engine leaves it to the router.
@@ -128,6 +142,12 @@ pub(crate) enum ParameterKind {
     Commit(u64),
     /// The ID of the engine's volume.
     Volume(u64),
+    /// The engine knows the extensions of release 0.5.0.
+    Extensions,
+    /// The engine is a replica that takes offers on this connection.
+    TakesOffers,
+    /// An LSN that later reads must not be behind.
+    Position(u64),
     Receipt(ReceiptReport),
     Block(BlockReport),
 }
@@ -141,6 +161,15 @@ impl SessionState {
             RECEIPT => return ParameterKind::Receipt(ReceiptReport::parse(value)),
             BLOCK => return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Block),
             OUTCOMES => return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Volume),
+            EXTENSIONS => return ParameterKind::Extensions,
+            OFFERS => return ParameterKind::TakesOffers,
+            PLACEMENT => {
+                let (position, begin) =
+                    value.split_once(' ').map_or((value, None), |(at, begin)| (at, Some(begin)));
+                (self.routes_reads, self.unused_block) = (!value.is_empty(), begin.map(str::to_owned));
+                self.position = position.parse().unwrap_or(0);
+                return ParameterKind::Position(self.position);
+            }
             "sextant.commit" | "sextant.sequences" | "sextant.described" => {}
             _ => self.digests = None,
         }
@@ -163,12 +192,13 @@ impl SessionState {
                 self.commit = value.parse().unwrap_or(self.commit);
                 return ParameterKind::Commit(self.commit);
             }
+            None if name == IDENTITY => self.identity = Some(value.to_owned()),
             None if name == GRANT => self.grant = Some(value.to_owned()),
             None if name == IDLE_LIMIT => {
                 self.idle_limit = value.parse().ok().filter(|ms| *ms > 0).map(Duration::from_millis);
             }
             // This startup parameter belongs to one connection, not to the session.
-            Some(("set", RESUME)) => {}
+            Some(("set", RESUME | EXTENSIONS)) => {}
             Some(("set", name)) => _ = self.set.insert(name.to_owned(), value.to_owned()),
             Some(("prepared" | "result", SETTER)) => {}
             Some(("result", name)) => _ = self.results.insert(name.to_owned(), value.to_owned()),
@@ -268,6 +298,11 @@ impl SessionState {
     /// Returns the text of the login's grant, and its encrypted key.
     pub(crate) fn grant(&self) -> Option<(&str, &str)> {
         self.grant.as_ref()?.rsplit_once(' ')
+    }
+
+    /// Returns the part of the grant that all clients of a pool's group share: the role's defaults, and whether each has an identity.
+    pub(crate) fn shared_grant(&self) -> Option<&str> {
+        self.grant()?.0.split_inclusive('\n').next()
     }
 
     /// Returns the value of a setting that the engine reports only to the router.

@@ -140,6 +140,9 @@ impl SessionState {
         if let Some((name, _)) = self.differing_settings(restored).find(is_lost) {
             return Some(format!("its setting \"{name}\""));
         }
+        if restored.identity.is_some() && self.identity != restored.identity {
+            return Some("its identity".to_owned());
+        }
         if self.roles.as_ref().zip(restored.roles.as_ref()).is_some_and(|(before, after)| before != after) {
             return Some("its role".to_owned());
         }
@@ -184,6 +187,13 @@ impl SessionState {
 pub(crate) fn await_commit(lsn: u64) -> Bytes {
     let mut out = BytesMut::new();
     set(&mut out, ACKNOWLEDGED, &lsn.to_string());
+    out.freeze()
+}
+
+/// Builds a request that runs a statement, and preserves the client's unnamed statement.
+pub(crate) fn run_quietly(statement: &str) -> Bytes {
+    let mut out = BytesMut::new();
+    run(&mut out, statement, &[]);
     out.freeze()
 }
 

@@ -13,6 +13,8 @@
 //! | [`faults`] | gives single processes a wrong clock, or a full or hung disk |
 //! | [`manual`] | runs the commands of the manual's page on disasters |
 //! | [`postgres`] | runs PostgreSQL servers |
+//! | [`tokens`] | issues JSON Web Tokens |
+//! | [`web`] | clients of the router's web port, and of metrics |
 //!
 //! A function panics when it fails, which fails the calling test.
 
@@ -28,7 +30,9 @@ pub mod postgres;
 mod process;
 mod scratch;
 mod tier;
+pub mod tokens;
 mod tools;
+pub mod web;
 
 pub use connect::{any_engine, connect_to, connect_to_engine, connect_to_writer, try_connect_to_writer};
 pub use cpu::cpu_time;

@@ -34,6 +34,48 @@ app.kubernetes.io/component: {{ last . }}
 {{- end -}}
 {{- end }}
 
+{{/*
+The values of router.web as JSON, with the pods' `port`. It is empty if the port is off. The defaults are repeated here, because
+`helm upgrade --reuse-values` omits those that the installed chart did not have.
+*/}}
+{{- define "sextant.web" -}}
+{{- $web := .Values.router.web | default dict -}}
+{{- if $web.enabled -}}
+{{- merge (dict "port" (.Values.ports.web | default 6435)) $web (dict "servicePort" 443) | toJson -}}
+{{- else -}}
+{}
+{{- end -}}
+{{- end }}
+
+{{/* Takes the root context, and fails if the router could not serve the web port, or could not serve it safely. */}}
+{{- define "sextant.checkWeb" -}}
+{{- $v := .Values -}}
+{{- $web := include "sextant.web" . | fromJson -}}
+{{- range $key, $_ := $v.router.config -}}
+{{- if has $key (list "listen_web" "web_origins" "web_behind_proxy") -}}
+{{- fail (printf "the chart sets the key %s itself: remove it from router.config, and use router.web" $key) -}}
+{{- end -}}
+{{- if and (hasPrefix "web_" $key) (not $web) }}{{ fail (printf "router.config.%s needs router.web.enabled" $key) }}{{ end -}}
+{{- end -}}
+{{- if $web -}}
+{{- if not (or $v.tls.clientSecret $web.behindProxy) }}{{ fail "router.web needs TLS: set tls.clientSecret or router.web.behindProxy" }}{{ end -}}
+{{- if and $web.from (not $v.networkPolicy.enabled) }}{{ fail "router.web.from needs networkPolicy.enabled" }}{{ end -}}
+{{- if and $web.behindProxy $v.networkPolicy.enabled (not $web.from) -}}
+{{- fail "with router.web.behindProxy, whoever reaches the port can claim any client address: select the proxy in router.web.from" -}}
+{{- end -}}
+{{- range $name, $port := omit $v.ports "web" -}}
+{{- if eq (int $port) (int $web.port) }}{{ fail (printf "ports.web is the same as ports.%s: choose another" $name) }}{{ end -}}
+{{- if and (has $name (list "write" "read")) (not $web.behindProxy) (eq (int $port) (int $web.servicePort)) -}}
+{{- fail (printf "router.web.servicePort is the same as ports.%s: choose another" $name) -}}
+{{- end -}}
+{{- end -}}
+{{- else -}}
+{{- range $key := list "origins" "behindProxy" "from" -}}
+{{- if get ($v.router.web | default dict) $key }}{{ fail (printf "router.web.%s needs router.web.enabled" $key) }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{/* A probe that passes while the process serves HTTP, whatever the state of the cluster. */}}
 {{- define "sextant.answers" -}}
 httpGet: {path: /metrics, port: http}
@@ -58,6 +100,7 @@ The spec of a pod. Takes a dictionary:
 {{- $secrets := dict -}}
 {{- if has $role (list "engine" "router") }}{{ $_ := set $secrets "client-tls" $v.tls.clientSecret }}{{ end -}}
 {{- if eq $role "engine" }}{{ $_ := set $secrets "superuser" $v.superuser.secret }}{{ end -}}
+{{- if eq $role "engine" }}{{ $_ := set $secrets "hba" $v.engine.hbaSecret }}{{ end -}}
 {{- if eq $role "segment" }}{{ $_ := set $secrets "disk-key" $v.segment.encryptionKeySecret }}{{ end -}}
 {{- if $archives }}{{ $_ := set $secrets "archive-key" $v.archive.keySecret }}{{ end -}}
 serviceAccountName: {{ $name }}{{ if eq $role "controller" }}-controller{{ end }}
@@ -139,6 +182,9 @@ containers:
       {{- if eq $role "router" }}
       - {name: write, containerPort: {{ $v.ports.write }}}
       - {name: read, containerPort: {{ $v.ports.read }}}
+      {{- with include "sextant.web" .root | fromJson }}
+      - {name: web, containerPort: {{ .port }}}
+      {{- end }}
       {{- else if ne $role "controller" }}
       - {name: {{ $role }}, containerPort: {{ get $v.ports $role }}}
       {{- end }}
@@ -227,6 +273,7 @@ volumes:
 {{- $files := (include (print .root.Template.BasePath "/config.yaml") .root | fromYaml).data -}}
 {{- $read := list (get $files (printf "%s.toml" .component)) -}}
 {{- if eq .component "engine" }}{{ $read = append $read (get $files "pg_hba.conf") }}{{ end -}}
+{{- if eq .component "engine" }}{{ $read = concat $read (compact (list .values.ident .values.hbaFiles)) }}{{ end -}}
 {{- if eq .component "controller" }}{{ $read = append $read (get $files "branch-engine.json") }}{{ end -}}
 {{- $checksum := toJson $read | sha256sum -}}
 selector:

@@ -49,4 +49,11 @@ spec:
         - port: {{ .Values.ports.write }}
         - port: {{ .Values.ports.read }}
         - port: {{ .Values.ports.http }}
+    {{- with include "sextant.web" . | fromJson }}
+    - ports:
+        - port: {{ .port }}
+      {{- with .from }}
+      from: {{ toJson . }}
+      {{- end }}
+    {{- end }}
 {{- end }}

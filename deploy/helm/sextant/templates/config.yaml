@@ -4,6 +4,11 @@
 {{- if and $v.controller.enabled (not (or $v.archive.url $v.archive.claim)) -}}
 {{- fail "the controller needs an archive: set archive.url or archive.claim, or controller.enabled=false" -}}
 {{- end -}}
+{{- if and $v.engine.hba $v.engine.hbaSecret }}{{ fail "set only one of engine.hba and engine.hbaSecret" }}{{ end -}}
+{{- if and (or $v.engine.ident $v.engine.hbaFiles) (not $v.engine.hba) -}}
+{{- fail "engine.ident and engine.hbaFiles need engine.hba. With engine.hbaSecret, put the files in that Secret" -}}
+{{- end -}}
+{{- include "sextant.checkWeb" . -}}
 
 {{- $at := dict -}}
 {{- range $port, $number := $v.ports }}{{ $_ := set $at $port (printf "0.0.0.0:%d" (int $number)) }}{{ end -}}
@@ -27,12 +32,18 @@
 {{- $engine := dict "listen" $at.engine "superuser_password_file" "/etc/sextant/superuser/password" "proxy_protocol_networks" $v.podNetworks -}}
 {{- $engine = merge $engine $client $archive $ssl -}}
 {{- if $v.engine.hba }}{{ $_ := set $engine "hba_file" "/etc/sextant/config/pg_hba.conf" }}{{ end -}}
+{{- if $v.engine.hbaSecret }}{{ $_ := set $engine "hba_file" "/etc/sextant/hba/pg_hba.conf" }}{{ end -}}
 {{- $router := merge (dict "listen" $at.write "listen_reader" $at.read "proxy_protocol" true) $client $ssl -}}
 {{- if and $v.tls.clientSecret (not (hasKey $v.router.config "ssl_engine_ca_file")) -}}
 {{- $found := lookup "v1" "Secret" .Release.Namespace $v.tls.clientSecret | dig "data" "ca.crt" "" -}}
 {{- with $v.tls.clientCaKey | default (ternary "" "ca.crt" (empty $found)) -}}
 {{- $_ := set $router "ssl_engine_ca_file" (printf "/etc/sextant/client-tls/%s" .) -}}
 {{- end -}}
+{{- end -}}
+{{- with include "sextant.web" . | fromJson -}}
+{{- $_ := set $router "listen_web" (printf "0.0.0.0:%d" (int .port)) -}}
+{{- with .origins }}{{ $_ := set $router "web_origins" . }}{{ end -}}
+{{- if .behindProxy }}{{ $_ := set $router "web_behind_proxy" true }}{{ end -}}
 {{- end -}}
 {{- if $v.controller.enabled }}{{ $_ := set $router "all_volumes" true }}{{ end -}}
 apiVersion: v1
@@ -47,6 +58,13 @@ data:
   router.toml: | {{- include "sextant.toml" (list $router $v.router.config) | trim | nindent 4 }}
   {{- with $v.engine.hba }}
   pg_hba.conf: {{ toJson . }}
+  {{- end }}
+  {{- with $v.engine.ident }}
+  pg_ident.conf: {{ toJson . }}
+  {{- end }}
+  {{- range $file, $text := $v.engine.hbaFiles }}
+  {{- if eq $file "branch-engine.json" }}{{ fail "the chart has a file branch-engine.json itself: rename it in engine.hbaFiles" }}{{ end }}
+  {{ quote $file }}: {{ toJson $text }}
   {{- end }}
   {{- if $v.controller.enabled }}
   {{- $url := printf "postgresql://postgres@%s.%s.svc:%d/postgres" $name .Release.Namespace (int $v.ports.write) }}

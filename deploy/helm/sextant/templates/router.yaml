@@ -1,3 +1,4 @@
+{{- $web := include "sextant.web" . | fromJson -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,6 +15,22 @@ spec:
   ports:
     - {name: write, port: {{ .Values.ports.write }}, targetPort: write}
     - {name: read, port: {{ .Values.ports.read }}, targetPort: read}
+    {{- if and $web (not $web.behindProxy) }}
+    - {name: web, port: {{ $web.servicePort }}, targetPort: web}
+    {{- end }}
+{{- if $web.behindProxy }}
+---
+# Only the proxy may reach this port, so it is not in the Service for clients, which may be public.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "sextant.name" . }}-web
+  labels: {{- include "sextant.labels" (list . "router") | nindent 4 }}
+spec:
+  selector: {{- include "sextant.labels" (list . "router") | nindent 4 }}
+  ports:
+    - {name: web, port: {{ $web.servicePort }}, targetPort: web}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -163,7 +163,7 @@ impl Machine {
                 Err(Interrupt::Waiting(suspended)) => return Exit::Waiting(suspended),
                 Err(Interrupt::Failed(error)) => self.with_context(error),
             };
-            match self.catching_block(error.sqlstate) {
+            match self.catching_block(error.sqlstate).filter(|_| !cx.ctx.declines_offer(&error)) {
                 Some(block) if block >= self.frame.savepoint_count => self.enter_handler(block, error),
                 _ => return Exit::Failed(error),
             }

@@ -3,6 +3,7 @@
 use sextant_catalog::{Extension, Relation};
 use sextant_expr::aggregates::WindowFunction;
 use sextant_expr::{Arm, Call, Expr, FunctionImpl, SimpleCase, aggregates};
+use sextant_functions::placement::writer_need_of_function;
 use sextant_parser::ast::{Argument, FunctionCall, SpecialCallSyntax};
 use sextant_parser::build;
 use sextant_tables::txn::TableLock;
@@ -227,6 +228,7 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         let ResolvedBuiltin { function, mut types, result } = call;
         self.use_builtin(function.name, function.args);
+        self.ctx.note_writer_need(|| writer_need_of_function(function.name, function.volatility));
         if function.name == "jsonb_populate_record_valid"
             && self.check_input_fields(TypedExpr::new(Expr::Column(0), types[0]))?.expr != Expr::Column(0)
         {
@@ -367,6 +369,7 @@ impl Binder<'_> {
                     self.ctx.refuse_others_temporary_schema(&self.catalog_snapshot, sequence.namespace)?;
                 }
                 self.use_sequence(oid);
+                self.ctx.note_writer_need(|| sextant_session::WriterNeed::UnlessDeclared);
                 // ALTER SEQUENCE copies the sequence's position. Without this lock, a value allocated between that copy and the
                 // commit of the ALTER would be allocated a second time.
                 self.table_locks.push((oid, TableLock::AccessShare));

@@ -10,9 +10,11 @@ use sextant_catalog::{CatalogSnapshot, Relation, SequenceInfo, TableInfo, limits
 use sextant_expr::foreign::ForeignScan;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_expr::{Call, EvalCx, Expr};
+use sextant_functions::placement::writer_need_of_relation;
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ExprKind, FromItem, JoinCondition};
 use sextant_session::ValueDomain;
+use sextant_session::WriterNeed;
 use sextant_system_views::SystemRelation;
 use sextant_tables::txn::TableLock;
 use sextant_values::cast::Context;
@@ -135,6 +137,7 @@ impl Binder<'_> {
                     && let Some(relation) =
                         sextant_system_views::relation_of_function(name.schema(), name.name())
                 {
+                    self.ctx.note_writer_need(|| writer_need_of_relation(relation.name));
                     return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias);
                 }
                 if let ([(function, _)], false) = (&functions[..], *ordinality)
@@ -438,6 +441,7 @@ impl Binder<'_> {
                 let message = "a function in an index or partition key cannot read system catalogs";
                 return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
             }
+            self.ctx.note_writer_need(|| writer_need_of_relation(relation.name));
             self.use_relation(relation.oid, read_privileges(locks.lock_for(shown).is_some()));
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, relation.oid);
@@ -463,6 +467,7 @@ impl Binder<'_> {
         if let Relation::Sequence(sequence) = &found {
             locks.refuse(&shown, "a sequence")?;
             self.use_relation(sequence.oid, read_privileges(false));
+            self.ctx.note_writer_need(|| WriterNeed::UnlessDeclared);
             return aliased(of_sequence(sequence, &shown), alias);
         }
         let (rel, mut scope) = self.rows_of_table((name, only), &shown, locks)?;
@@ -510,6 +515,7 @@ impl Binder<'_> {
         let table = self.resolve_table(name, lock)?;
         self.use_relation(table.oid, read_privileges(is_locked));
         if table.is_foreign {
+            self.ctx.note_writer_need(|| WriterNeed::UnlessDeclared);
             let (rel, scope) = self.foreign_rows(&table, shown, locks)?;
             return Ok((self.with_virtual_values(rel, &table)?, scope));
         }

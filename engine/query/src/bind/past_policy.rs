@@ -22,7 +22,7 @@ use super::routine_step::portable;
 const BODIES_MAX: usize = 64;
 
 /// The beginnings of the names of the built-in functions that read the session, but no definitions of the past catalog.
-const SESSION_FUNCTIONS: [&str; 12] = [
+const SESSION_FUNCTIONS: [&str; 14] = [
     "age",
     "clock_timestamp",
     "current_",
@@ -32,7 +32,9 @@ const SESSION_FUNCTIONS: [&str; 12] = [
     "pg_backend_pid",
     "pg_has_role",
     "session_user",
+    "sextant_jwt_claims",
     "statement_timestamp",
+    "system_user",
     "transaction_timestamp",
     "user",
 ];

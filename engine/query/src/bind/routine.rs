@@ -365,6 +365,9 @@ impl Binder<'_> {
         polymorphic_domains: [Option<u32>; 2],
     ) -> SqlResult<Arc<Callee>> {
         self.catalog_snapshot.require_loaded(DefinitionId::Routine(routine.oid))?;
+        if routine.volatility == Volatility::Volatile {
+            self.ctx.note_writer_need(|| sextant_session::WriterNeed::UnlessDeclared);
+        }
         if !self.ctx.allows_routine(routine.oid) {
             let message = format!("permission denied for function {}", routine.name);
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)

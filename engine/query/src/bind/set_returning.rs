@@ -319,6 +319,9 @@ impl Binder<'_> {
             &'static SetReturningFunction,
         > = found;
         self.use_builtin(function.name, function.args);
+        self.ctx.note_writer_need(|| {
+            sextant_functions::placement::writer_need_of_function(function.name, function.volatility)
+        });
         let collated = self.common_collation(&args)?;
         let result = collated.apply_to(result);
         if collated.collation.has_ascii_classes() {

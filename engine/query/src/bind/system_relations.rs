@@ -62,6 +62,7 @@ impl Binder<'_> {
         let ([shows_text], NAME) = (&call.args[..], call.name.name()) else { return Ok(None) };
         let version = self.catalog_version().unwrap_or_default();
         let Some(relation) = sextant_system_views::find_in(version, None, NAME) else { return Ok(None) };
+        self.ctx.note_writer_need(|| sextant_functions::placement::writer_need_of_relation(NAME));
         let shows_text = self.expr(&shows_text.value, &Scope::default())?;
         let shows_text = self.condition(shows_text, NAME)?;
         let (rows, scope) = super::from::of_system(relation, &self.catalog_snapshot, NAME);

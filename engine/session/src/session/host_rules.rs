@@ -29,3 +29,19 @@ pub struct HostRuleColumns {
     /// The options of the authentication method.
     pub options: Vec<String>,
 }
+
+/// One line of the file of user name maps, as shown in `pg_ident_file_mappings`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NameMapping {
+    pub line: usize,
+    /// The map, the identity and the role, or why the line is invalid.
+    pub fields: Result<[String; 3], String>,
+}
+
+impl NameMapping {
+    #[must_use]
+    pub fn new(line: usize, fields: Result<[String; 3], String>) -> NameMapping {
+        NameMapping { line, fields }
+    }
+}

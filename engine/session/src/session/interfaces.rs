@@ -12,7 +12,7 @@ use sextant_values::SqlResult;
 use sextant_volume_interface::BoxFuture;
 
 use crate::load_history::{LoadPeriod, Wait};
-use crate::session::host_rules::HostRule;
+use crate::session::host_rules::{HostRule, NameMapping};
 use crate::session::roles;
 use crate::statement::CursorOptions;
 use crate::{Identity, SessionTimes, SettingSource, StoredSetting};
@@ -159,6 +159,11 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
 
     /// Returns the host-based authentication rules.
     fn host_rules(&self) -> Vec<HostRule>;
+
+    /// Returns the user name maps.
+    fn name_mappings(&self) -> Vec<NameMapping> {
+        Vec::new()
+    }
 
     /// Makes the engine apply the settings of ALTER SYSTEM, and asks it to reload its authentication rules
     /// and certificates.

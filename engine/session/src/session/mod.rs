@@ -9,8 +9,10 @@ pub mod debug_switches;
 pub mod fast_paths;
 pub(crate) mod host_rules;
 mod interfaces;
+pub(crate) mod login_identity;
 mod notices;
 pub mod owner;
+pub(crate) mod placement;
 pub mod planner_switches;
 pub(crate) mod privileges;
 pub mod random;
@@ -142,7 +144,8 @@ struct SharedSessionState {
     is_seeded: AtomicBool,
     /// The LISTEN and NOTIFY interface. Unset outside a client session.
     channels: OnceLock<Arc<dyn NotifyChannels>>,
-    system_user: OnceLock<String>,
+    login_identity: Mutex<Option<Arc<login_identity::LoginIdentity>>>,
+    placement: placement::Placement,
     /// The destination of audit records for catalog changes.
     audit: OnceLock<Arc<dyn AuditTrail>>,
     log: OnceLock<Arc<dyn server_interfaces::ServerLog>>,
@@ -246,7 +249,8 @@ impl SessionContext {
                 random: Mutex::default(),
                 is_seeded: AtomicBool::default(),
                 channels: OnceLock::new(),
-                system_user: OnceLock::new(),
+                login_identity: Mutex::default(),
+                placement: placement::Placement::default(),
                 audit: OnceLock::new(),
                 log: OnceLock::new(),
                 last_commit: AtomicU64::default(),
@@ -429,16 +433,6 @@ impl SessionContext {
     /// Returns a random number from 0 to `most`, from the generator of `random()`.
     pub fn random_up_to(&self, most: u64) -> u64 {
         self.own.random.lock().next_up_to(most)
-    }
-
-    /// Records SYSTEM_USER: the authentication method and the identity that it has proved.
-    pub fn set_system_user(&mut self, user: String) {
-        let _ = self.own.system_user.set(user);
-    }
-
-    #[must_use]
-    pub fn system_user(&self) -> Option<&str> {
-        self.own.system_user.get().map(String::as_str)
     }
 
     /// Attaches the session's LISTEN and NOTIFY interface.

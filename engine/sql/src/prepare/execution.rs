@@ -348,6 +348,7 @@ impl Execution {
         {
             self.prepared = custom;
         }
+        self.ctx.check_writer_need(self.prepared.writer_need)?;
         match &self.prepared.denied {
             Some(denied) => Err(denied.clone()),
             None => Ok(self.prepared.clone()),

@@ -51,7 +51,7 @@ use sextant_session::database::statement_stats::StatementStatsEntry;
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_session::{
     Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind,
-    ValueDomain, VariableUse,
+    ValueDomain, VariableUse, WriterNeed,
 };
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
@@ -111,6 +111,8 @@ pub struct PreparedPlan {
     is_replica: Option<bool>,
     /// The error with which each execution is denied: that of an assigned constant, or a missing privilege.
     denied: Option<SqlError>,
+    /// What the statement needs of the writer. Only a session that takes offers works it out.
+    writer_need: WriterNeed,
     pub(crate) assigned_constants: AssignedConstants,
     custom_plans: CustomPlanHistory,
     role_plans: RolePlans,
@@ -449,6 +451,7 @@ impl PreparedPlan {
             secured: ctx.row_security_enabled(),
             is_replica: Some(ctx.has_replica_replication_role()),
             denied: None,
+            writer_need: WriterNeed::None,
             assigned_constants: AssignedConstants::default(),
             custom_plans: CustomPlanHistory::default(),
             role_plans: RolePlans::default(),
@@ -568,15 +571,21 @@ async fn bind(
     copy_to::check_copied(statement, tree)?;
     let given = copy_to::table_query(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
-    let bound = interruptible(|| match tree {
-        ast::Statement::Query(query) if statement.returns_row_ids => {
-            binder.bind_cursor_query(query).map(|bound| {
-                binder.result_domains = bound.domains;
-                (Task::Query(sextant_planner::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)
-            })
-        }
-        tree => task::task(&mut binder, tree),
-    })?;
+    let (bound, mut writer_need) = ctx.with_writer_need(|| {
+        interruptible(|| match tree {
+            ast::Statement::Query(query) if statement.returns_row_ids => {
+                binder.bind_cursor_query(query).map(|bound| {
+                    binder.result_domains = bound.domains;
+                    (
+                        Task::Query(sextant_planner::plan(bound.rel, ctx.execution_paths().rewrites)),
+                        bound.columns,
+                    )
+                })
+            }
+            tree => task::task(&mut binder, tree),
+        })
+    });
+    let bound = bound?;
     let locks = binder.table_locks.iter().chain(&binder.function_table_locks);
     named.extend(locks.filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
     let (task, mut columns) = bound?;
@@ -587,6 +596,9 @@ async fn bind(
         }
         _ => (named.clone(), LockWait::Block),
     };
+    if matches!(task, Task::Lock) && tables.iter().any(|(_, lock)| *lock != TableLock::AccessShare) {
+        writer_need = WriterNeed::Always;
+    }
     let parameters = binder.finish_param_types()?;
     let mut declared = declared.to_vec();
     for (n, domain) in &binder.param_domains {
@@ -643,6 +655,7 @@ async fn bind(
         secured: ctx.row_security_enabled(),
         is_replica,
         denied,
+        writer_need,
         assigned_constants,
         custom_plans: CustomPlanHistory::default(),
         role_plans: RolePlans::default(),

@@ -453,11 +453,15 @@ impl Runner<'_> {
                 let Some(Statement::Query(query)) = statement.tree.as_deref() else { return Ok(()) };
                 binder = binder.with_statement(statement);
                 binder.inlines_functions = true;
-                let bound = sextant_resources::interruptible(|| match self.db.is_replica() {
-                    true => binder.bind_simple_value(query),
-                    false => binder.bind_value_with_sequences(query),
-                })?;
-                match bound.map_err(|error| within_expression(error, expression, &evaluation.destination))? {
+                let (bound, need) = binder.ctx.with_writer_need(|| {
+                    sextant_resources::interruptible(|| match self.db.is_replica() {
+                        true => binder.bind_simple_value(query),
+                        false => binder.bind_value_with_sequences(query),
+                    })
+                });
+                match bound?.map_err(|error| within_expression(error, expression, &evaluation.destination))? {
+                    // Only a statement checks whether it needs the writer.
+                    Some(_) if need != sextant_session::WriterNeed::None => return Ok(()),
                     // On a replica, only a statement can take a snapshot.
                     Some(value) if !(self.db.is_replica() && calls_stable_routine(&value.expr)) => {
                         plan.sequences.clone_from(&binder.table_locks);

@@ -275,7 +275,9 @@ impl<'a> Runner<'a> {
 
     /// Rolls back and continues in the handler for an error, or returns the error if there is none.
     fn catch(&mut self, error: SqlError) -> SqlResult<()> {
-        let Some(block) = self.call.machine.catching_block(error.sqlstate) else {
+        let Some(block) =
+            self.call.machine.catching_block(error.sqlstate).filter(|_| !self.ctx.declines_offer(&error))
+        else {
             // The calling query may end before the row that this error belongs to.
             self.release_savepoints(0);
             return Err(error);

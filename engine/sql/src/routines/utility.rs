@@ -61,6 +61,15 @@ impl Runner<'_> {
         {
             self.unused_transaction_at = Some(self.address() + 1);
         }
+        if matches!(
+            statement.kind,
+            StatementKind::Notify { .. }
+                | StatementKind::Listen(_)
+                | StatementKind::Vacuum(_)
+                | StatementKind::Checkpoint
+        ) {
+            self.ctx.check_writer_need(sextant_session::WriterNeed::Always)?;
+        }
         match &statement.kind {
             StatementKind::Empty => Ok(()),
             StatementKind::SetTransaction { session: false, modes } if is_unused => {

@@ -4,6 +4,8 @@
 //! | --- | --- |
 //! | this one | rule types and matching |
 //! | [`parse`] | parses a line into a rule, with PostgreSQL's error messages |
+//! | [`options`], [`ldap`] | the options of a rule |
+//! | [`name_maps`] | the user name maps of pg_ident.conf |
 //! | [`words`] | tokenizes quotes, comments, lists and continuation lines |
 //! | [`network`] | addresses and netmasks |
 //! | [`shown`] | the rows of `pg_hba_file_rules` |
@@ -12,7 +14,10 @@
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
+pub(super) mod ldap;
+pub(super) mod name_maps;
 mod network;
+pub(super) mod options;
 mod parse;
 pub mod shown;
 mod words;
@@ -20,6 +25,7 @@ mod words;
 use std::net::IpAddr;
 
 pub use network::Network;
+use options::Provider;
 pub use parse::{HbaParseError, parse};
 use words::Field;
 
@@ -101,8 +107,12 @@ pub struct Rule {
     users: Field,
     /// The client addresses that the rule matches.
     pub addresses: AddressPattern,
-    /// The authentication method.
+    /// The authentication method. It is [`Method::Reject`] for `jwt`, `oauth` and `ldap`, which this type cannot name.
     pub method: Method,
+    pub(super) provider: Option<Provider>,
+    /// The user name map.
+    pub(super) map: Option<String>,
+    shown_options: Vec<String>,
     /// The required client certificate.
     pub certificate: ClientCertificate,
 }

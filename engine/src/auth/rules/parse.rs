@@ -3,8 +3,10 @@
 use std::fmt;
 use std::fmt::{Display, Formatter};
 
+use super::ldap::LdapRule;
+use super::options::{Options, Provider};
 use super::words::{Field, Word, lines};
-use super::{AddressPattern, ClientCertificate, ConnectionType, LocalClients, Method, Network, Rule, Rules};
+use super::{AddressPattern, ConnectionType, LocalClients, Method, Network, Rule, Rules};
 
 /// An invalid line of pg_hba.conf.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -81,8 +83,19 @@ pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
             }
         }
     };
-    let method = method(&one(field("authentication method")?, "authentication type")?.text, kind)?;
-    let certificate = options(fields.flatten(), method, kind)?;
+    let name = one(field("authentication method")?, "authentication type")?.text.as_str();
+    let method = method(name, kind)?;
+    let mut options = Options::parse(fields.flatten())?;
+    let shown_options = options.shown();
+    let certificate = options.take_certificate(method == Method::Certificate, kind)?;
+    let provider = match name {
+        "jwt" => Some(Provider::Jwt(options.take_token_rule(name)?)),
+        "oauth" => Some(Provider::Oauth(options.take_token_rule(name)?)),
+        "ldap" => Some(Provider::Ldap(LdapRule::take_from(&mut options)?)),
+        _ => None,
+    };
+    let map = matches!(name, "cert" | "peer" | "jwt" | "oauth").then(|| options.take("map")).flatten();
+    options.finish()?;
     Ok(Rule {
         line,
         connections,
@@ -91,6 +104,9 @@ pub(super) fn rule(line: usize, fields: &[Field]) -> Result<Rule, String> {
         users: users.clone(),
         addresses,
         method,
+        provider,
+        map: map.map(str::to_owned),
+        shown_options,
         certificate,
     })
 }
@@ -105,15 +121,15 @@ fn one<'a>(field: &'a Field, what: &str) -> Result<&'a Word, String> {
 fn method(name: &str, kind: &str) -> Result<Method, String> {
     let method = match name {
         "trust" => Method::Trust,
-        "reject" => Method::Reject,
+        "reject" | "jwt" | "oauth" | "ldap" => Method::Reject,
         "scram-sha-256" => Method::Scram,
         "md5" => Method::Md5,
         "password" => Method::Password,
         "cert" => Method::Certificate,
         "peer" => Method::Peer,
-        "ident" | "gss" | "sspi" | "ldap" | "radius" | "pam" | "bsd" => {
+        "ident" | "gss" | "sspi" | "radius" | "pam" | "bsd" => {
             return Err(format!(
-                "authentication method \"{name}\" is not supported; the supported methods are trust, reject, scram-sha-256, md5, password and cert"
+                "authentication method \"{name}\" is not supported; the supported methods are trust, reject, scram-sha-256, md5, password, cert, peer, jwt, oauth and ldap"
             ));
         }
         other => return Err(format!("invalid authentication method \"{other}\"")),
@@ -129,48 +145,11 @@ fn method(name: &str, kind: &str) -> Result<Method, String> {
     }
 }
 
-fn options<'a>(
-    words: impl Iterator<Item = &'a Word>,
-    method: Method,
-    kind: &str,
-) -> Result<ClientCertificate, String> {
-    // The method `cert` implies `clientcert=verify-full`, which checks the certificate's common name.
-    let is_cert = method == Method::Certificate;
-    let mut certificate = if is_cert { ClientCertificate::Named } else { ClientCertificate::Any };
-    for word in words {
-        let (name, value) = word
-            .text
-            .split_once('=')
-            .ok_or_else(|| format!("authentication option not in name=value format: {}", word.text))?;
-        match (name, value) {
-            ("clientcert", _) if kind != "hostssl" => {
-                return Err("clientcert can only be configured for \"hostssl\" rows".to_owned());
-            }
-            ("clientcert", "verify-full") => certificate = ClientCertificate::Named,
-            ("clientcert", "verify-ca") if is_cert => {
-                return Err(
-                    "clientcert only accepts \"verify-full\" when using \"cert\" authentication".to_owned()
-                );
-            }
-            ("clientcert", "verify-ca") => certificate = ClientCertificate::Signed,
-            ("clientcert", other) => return Err(format!("invalid value for clientcert: \"{other}\"")),
-            ("clientname", "CN") => {}
-            ("map", _) => return Err("user name maps are not supported".to_owned()),
-            ("clientname", other) => {
-                return Err(format!(
-                    "clientname \"{other}\" is not supported; only the common name (CN) is checked"
-                ));
-            }
-            _ => return Err(format!("unrecognized authentication option name: \"{name}\"")),
-        }
-    }
-    Ok(certificate)
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
+    use super::super::ClientCertificate;
     use super::*;
 
     #[test]
@@ -205,9 +184,9 @@ host    replication     all             ::1/128                 scram-sha-256
     #[test]
     fn every_mistake_is_named_with_its_line() {
         let text = "host all all all trust\nhots all all all trust\n\nhost all\nhost all all 10.0.0.1 trust\n\
-            host all all db.example.com trust\nhost all all all krb5\nhost all all all cert\nhost all all all ldap x=1\n\
+            host all all db.example.com trust\nhost all all all krb5\nhost all all all cert\nhost all all all pam x=1\n\
             host all all 1.1.1.1/8,2.2.2.2/8 trust\nhost all all all trust clientcert=verify-ca\n\
-            hostssl all all all cert map=m\nhost all all all trust what\nhost all @admins all md5";
+            hostssl all all all md5 map=m\nhost all all all trust what\nhost all @admins all md5";
         let mistakes = parse(text).expect_err("wrong");
         let told: Vec<String> = mistakes.iter().map(ToString::to_string).collect();
         let expected = [
@@ -217,11 +196,11 @@ host    replication     all             ::1/128                 scram-sha-256
             "line 6: host names are not supported, and \"db.example.com\" is not an IP address",
             "line 7: invalid authentication method \"krb5\"",
             "line 8: cert authentication is only supported on hostssl connections",
-            "line 9: authentication method \"ldap\" is not supported; the supported methods are trust, reject, scram-sha-256, md5, password and \
-             cert",
+            "line 9: authentication method \"pam\" is not supported; the supported methods are trust, reject, scram-sha-256, md5, password, \
+             cert, peer, jwt, oauth and ldap",
             "line 10: multiple values specified for host address",
             "line 11: clientcert can only be configured for \"hostssl\" rows",
-            "line 12: user name maps are not supported",
+            "line 12: authentication option \"map\" is only valid for authentication methods cert, peer, jwt and oauth",
             "line 13: authentication option not in name=value format: what",
             "line 14: names in another file (\"@admins\") are not supported: list the names in the rule itself",
         ];

@@ -2,6 +2,7 @@
 
 use sextant_sql::{HostRule, HostRuleColumns};
 
+use super::options::Provider;
 use super::parse::rule;
 use super::words::{Field, lines};
 use super::{AddressPattern, ClientCertificate, LocalClients, Method, Rule};
@@ -48,8 +49,8 @@ fn columns(rule: &Rule, fields: &[Field]) -> HostRuleColumns {
         users: words(&rule.users),
         address,
         netmask,
-        method: method.to_owned(),
-        options: certificate.map(str::to_owned).into_iter().collect(),
+        method: rule.provider.as_ref().map_or(method, Provider::method_name).to_owned(),
+        options: rule.shown_options.iter().cloned().chain(certificate.map(str::to_owned)).collect(),
         kind,
     }
 }

@@ -1,4 +1,4 @@
-//! LISTEN and NOTIFY between the sessions of one engine.
+//! LISTEN and NOTIFY between the sessions of the writer, and from them to those of its replicas.
 //!
 //! Invariants: a listener receives each notification once, after its transaction's commit is durable, and in commit order. A
 //! transaction that rolls back notifies no one.
@@ -7,16 +7,19 @@
 //! | --- | --- |
 //! | `order` | releases the notifications of concurrent commits in log order |
 //! | `queue`, `segment` | keep them until the listeners have received them |
+//! | `relay`, `upstream` | carry them to a replica: the writer's side and the replica's |
 
 mod order;
 mod queue;
+mod relay;
 mod segment;
 #[cfg(test)]
 mod tests;
+mod upstream;
 
 use std::collections::{BTreeSet, HashSet};
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use bytes::BytesMut;
@@ -29,7 +32,9 @@ use sextant_volume::BoxFuture;
 
 use self::order::{CommitOrder, Outgoing};
 use self::queue::{Inbox, Queue};
+pub(crate) use self::relay::{RelayMessage, Tap};
 use self::segment::{Channel, Notification};
+pub(crate) use self::upstream::Upstream;
 use crate::wire::backend;
 
 /// The maximum length of a payload in bytes, as in PostgreSQL.
@@ -44,6 +49,10 @@ const OWN_DELIVERY_WAIT: Duration = Duration::from_secs(1);
 pub struct NotificationHub {
     order: CommitOrder,
     queue: Arc<Queue>,
+    /// On the writer, the connections of replicas.
+    taps: Mutex<Vec<Weak<Tap>>>,
+    /// On a replica, the subscription at the writer.
+    upstream: OnceLock<Arc<Upstream>>,
 }
 
 impl fmt::Debug for NotificationHub {
@@ -77,6 +86,9 @@ pub(super) struct Mailbox {
     inbox: Arc<Inbox>,
     listens: Mutex<BTreeSet<Channel>>,
     pending: Mutex<Pending>,
+    is_on_replica: bool,
+    /// On a replica, the generation of the subscription under which the session listens.
+    generation: Mutex<u64>,
 }
 
 impl fmt::Debug for Mailbox {
@@ -91,8 +103,30 @@ fn refused(message: &str) -> SqlError {
 
 impl Mailbox {
     pub(super) fn new(hub: Arc<NotificationHub>, database: u32, process: i32) -> Mailbox {
-        let (inbox, listens, pending) = Default::default();
-        Mailbox { hub, database, process, inbox, listens, pending }
+        let (inbox, listens, pending, generation) = Default::default();
+        Mailbox { hub, database, process, inbox, listens, pending, is_on_replica: false, generation }
+    }
+
+    pub(super) fn on_replica(mut self) -> Mailbox {
+        self.is_on_replica = true;
+        self
+    }
+
+    /// On a replica, waits until the writer has agreed to send its notifications.
+    pub(super) async fn subscribe(&self) -> SqlResult<()> {
+        if self.is_on_replica && !self.listens() {
+            let generation = self.hub.upstream.get().ok_or_else(upstream::unsupported)?.subscribe().await?;
+            *self.generation.lock() = generation;
+        }
+        Ok(())
+    }
+
+    /// Whether the session listens on a replica that may have missed notifications.
+    fn has_missed_some(&self) -> bool {
+        self.hub
+            .upstream
+            .get()
+            .is_some_and(|upstream| self.listens() && upstream.generation() != *self.generation.lock())
     }
 
     fn channel(&self, name: &str) -> Channel {
@@ -125,6 +159,9 @@ impl Mailbox {
 
     /// Ties the pending notifications to the commit of `txn`, which must follow at once.
     pub(super) async fn prepare(&self, txn: &mut Transaction) -> SqlResult<()> {
+        if self.has_pending_listen() {
+            self.subscribe().await?;
+        }
         let all = self.pending_notifications();
         if !all.is_empty() {
             let bytes = all.iter().map(|one| one.memory_bytes()).sum();
@@ -172,10 +209,13 @@ impl Mailbox {
 
     /// Returns the number of calls of [`Mailbox::write_part`] that the notifications received so far need.
     pub(super) fn part_count(&self) -> usize {
-        self.inbox.part_count()
+        self.inbox.part_count() + usize::from(self.has_missed_some())
     }
 
     fn take_part(&self) -> SqlResult<Vec<Arc<Notification>>> {
+        if self.has_missed_some() {
+            return Err(upstream::lost());
+        }
         let (mut part, listens) = (self.inbox.take_part()?, self.listens.lock());
         part.retain(|one| listens.contains(&one.channel));
         Ok(part)
@@ -190,7 +230,11 @@ impl Mailbox {
     }
 
     pub(super) async fn wait_for_notification(&self) {
-        self.inbox.wait().await;
+        let Some(upstream) = self.hub.upstream.get() else { return self.inbox.wait().await };
+        tokio::select! {
+            () = self.inbox.wait() => {}
+            () = upstream.wait_for_loss(|| self.has_missed_some()) => {}
+        }
     }
 }
 
@@ -214,6 +258,13 @@ impl NotifyChannels for Mailbox {
             () if channel.is_empty() => return Err(refused("channel name cannot be empty")),
             () if channel.len() > CHANNEL_BYTES_MAX => return Err(refused("channel name too long")),
             () if payload.len() > PAYLOAD_BYTES_MAX => return Err(refused("payload string too long")),
+            () if self.is_on_replica => {
+                let error =
+                    SqlError::new(sqlstate::READ_ONLY_TRANSACTION, "cannot execute NOTIFY during recovery");
+                return Err(
+                    error.hint("Send notifications on the writer. Listeners on replicas receive them.")
+                );
+            }
             () => {}
         }
         sextant_resources::check_memory(payload.len())?;
@@ -262,7 +313,7 @@ impl NotifyChannels for Mailbox {
             let lsn = commit.await?;
             // A caller that omits `before_commit` gets the order in which the commits return.
             if self.pending.lock().outgoing.is_none() {
-                self.hub.queue.append(self.pending_notifications());
+                self.hub.release(lsn, self.pending_notifications());
             }
             self.committed().await;
             Ok(lsn)

@@ -58,9 +58,9 @@ impl NotificationHub {
         change(&mut places.all);
         while let Some(first) = places.all.first_entry()
             && first.get().as_ref().is_some_and(|batch| batch.store.vdl() >= first.key().0)
-            && let Some(batch) = first.remove()
+            && let ((lsn, _), Some(batch)) = first.remove_entry()
         {
-            self.queue.append(batch.notifications);
+            self.release(lsn, batch.notifications);
         }
         self.order.advanced.notify_waiters();
     }

@@ -19,7 +19,7 @@ const BLOCK_BYTES: usize = 256 << 10;
 pub(super) type Channel = (u32, String);
 
 #[derive(Debug, PartialEq, Eq, Hash)]
-pub(super) struct Notification {
+pub(crate) struct Notification {
     /// The process ID of the notifying session.
     pub(super) process: i32,
     pub(super) channel: Channel,
@@ -35,7 +35,7 @@ impl Notification {
         self.text_bytes() + OVERHEAD_BYTES
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.process.to_le_bytes());
         out.extend_from_slice(&self.channel.0.to_le_bytes());
         out.push(self.channel.1.len() as u8);
@@ -43,7 +43,7 @@ impl Notification {
         out.extend_from_slice(self.payload.as_bytes());
     }
 
-    fn decode(record: &[u8]) -> Option<Notification> {
+    pub(super) fn decode(record: &[u8]) -> Option<Notification> {
         let (process, rest) = record.split_first_chunk()?;
         let (database, rest) = rest.split_first_chunk()?;
         let (len, text) = rest.split_first()?;

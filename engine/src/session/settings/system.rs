@@ -160,7 +160,7 @@ fn alternative(name: &str) -> String {
         "authentication_timeout" => "authentication_timeout_s",
         "max_slot_wal_keep_size" => "slot_bytes_max",
         "ssl" => "ssl_cert_file",
-        "hba_file" | "ssl_ca_file" | "ssl_cert_file" | "ssl_crl_file" | "ssl_key_file" => name,
+        "hba_file" | "ident_file" | "ssl_ca_file" | "ssl_cert_file" | "ssl_crl_file" | "ssl_key_file" => name,
         "superuser_reserved_connections" => name,
         "shared_preload_libraries" => return "Extensions are built in. Use CREATE EXTENSION.".to_owned(),
         _ if starts_with(&["autovacuum", "log_autovacuum"]) => {

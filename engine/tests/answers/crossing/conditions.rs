@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use libtest_mimic::Failed;
 use sextant_sql::StatementKind;
 
+use super::http::OverHttp;
 use super::old_snapshot::OldSnapshots;
 use super::player::{Facts, Step, difference};
 use super::policy::{self, Policies};
@@ -41,7 +42,7 @@ pub(super) struct Kind {
 }
 
 /// Before a statement, conditions act in this order. Those that replace the writer come first.
-pub(super) static CONDITIONS: [Kind; 8] = [
+pub(super) static CONDITIONS: [Kind; 11] = [
     Kind {
         name: "restart",
         needs: |_| {},
@@ -93,9 +94,33 @@ pub(super) static CONDITIONS: [Kind; 8] = [
     Kind {
         name: "replica",
         needs: |layout| layout.has_replica = true,
-        places: |facts| all(facts, |one| one.is_idle && matches!(one.kinds[..], [StatementKind::Query])),
+        places: lone_queries,
         has_control: false,
         start: || Box::<Replica>::default(),
+        percent_min: 5,
+    },
+    Kind {
+        name: "routing",
+        needs: |layout| (layout.has_replica, layout.has_router, layout.routes_reads) = (true, true, true),
+        places: |_| BTreeSet::new(),
+        has_control: false,
+        start: || Box::new(Routing(0.0)),
+        percent_min: 5,
+    },
+    Kind {
+        name: "websocket",
+        needs: |layout| (layout.has_router, layout.uses_websocket) = (true, true),
+        places: |_| BTreeSet::new(),
+        has_control: false,
+        start: || Box::new(Always),
+        percent_min: 100,
+    },
+    Kind {
+        name: "http",
+        needs: |layout| layout.has_router = true,
+        places: lone_queries,
+        has_control: false,
+        start: || Box::new(OverHttp),
         percent_min: 5,
     },
     Kind {
@@ -110,6 +135,10 @@ pub(super) static CONDITIONS: [Kind; 8] = [
 
 fn all(facts: &[Facts], is_wanted: fn(&Facts) -> bool) -> BTreeSet<usize> {
     (0..facts.len()).filter(|at| is_wanted(&facts[*at])).collect()
+}
+
+fn lone_queries(facts: &[Facts]) -> BTreeSet<usize> {
+    all(facts, |one| one.is_idle && matches!(one.kinds[..], [StatementKind::Query]))
 }
 
 /// Draws one wanted case from each of `count` equal parts of a workload.
@@ -130,6 +159,25 @@ impl Condition for NewWriter {
 
     fn after(&mut self, _: &mut Stage, _: &Step<'_>) -> Result<bool, Failed> {
         Ok(self.1)
+    }
+}
+
+/// A condition that consists only of its layout.
+struct Always;
+
+impl Condition for Always {
+    fn after(&mut self, _: &mut Stage, _: &Step<'_>) -> Result<bool, Failed> {
+        Ok(true)
+    }
+}
+
+/// Counts the statements that the router has run on the replica. It holds the router's count so far.
+struct Routing(f64);
+
+impl Condition for Routing {
+    fn after(&mut self, stage: &mut Stage, _: &Step<'_>) -> Result<bool, Failed> {
+        let count = stage.processes()?.router_metric("sextant_router_placements_total{engine=\"replica\"");
+        Ok(std::mem::replace(&mut self.0, count) < count)
     }
 }
 

@@ -4,7 +4,7 @@
 //! | module | job |
 //! | --- | --- |
 //! | [`conditions`] | the list of conditions, and the short ones |
-//! | [`old_snapshot`], [`policy`] | the longer conditions |
+//! | [`old_snapshot`], [`policy`], [`http`] | the longer conditions |
 //! | [`workload`] | the statements with their expected answers |
 //! | [`player`] | finds where conditions apply, and plays a workload under them |
 //! | [`stage`], [`processes`] | the client and its servers, in this process or as real ones |
@@ -14,6 +14,7 @@
 
 mod conditions;
 mod exceptions;
+mod http;
 mod old_snapshot;
 mod player;
 mod policy;

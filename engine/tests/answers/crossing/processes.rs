@@ -4,7 +4,7 @@ use std::net::{SocketAddr, TcpStream};
 
 use libtest_mimic::Failed;
 use sextant_testkit::cluster::{StandaloneProcess, Volume};
-use sextant_testkit::{any_engine, connect_to, wait_for_ok, wait_until};
+use sextant_testkit::{any_engine, connect_to, wait_for_ok, wait_until, web};
 
 use super::stage::{Change, Layout};
 
@@ -12,7 +12,8 @@ use super::stage::{Change, Layout};
 const TINY_CACHE: [&str; 2] = ["--cache-bytes", "4194304"];
 const ORDINARY_CACHE: [&str; 2] = ["--cache-bytes", "33554432"];
 /// The offsets of the router's ports.
-const ROUTER_PORTS: [(&str, u16); 3] = [("--listen", 10), ("--listen-reader", 20), ("--http", 30)];
+const ROUTER_PORTS: [(&str, u16); 4] =
+    [("--listen", 10), ("--listen-reader", 20), ("--http", 30), ("--listen-web", 29)];
 
 pub(super) struct Processes {
     router: Option<StandaloneProcess>,
@@ -45,6 +46,15 @@ impl Processes {
 
     pub(super) fn replica(&self) -> Option<SocketAddr> {
         self.layout.has_replica.then(|| self.volume.address(1 - self.writer))
+    }
+
+    pub(super) fn web(&self) -> SocketAddr {
+        self.volume.address(ROUTER_PORTS[3].1)
+    }
+
+    /// Returns the sum of the router's series that start with `series`.
+    pub(super) fn router_metric(&self, series: &str) -> f64 {
+        web::metric(self.volume.address(ROUTER_PORTS[2].1), series)
     }
 
     fn instance(&self, nth: u16) -> String {
@@ -82,6 +92,9 @@ impl Processes {
             self.router = Some(self.volume.start_process("router", &words, &ROUTER_PORTS));
             let address = self.volume.address(ROUTER_PORTS[2].1);
             wait_until("the router listens", || TcpStream::connect(address).is_ok());
+            if self.layout.routes_reads {
+                web::wait_for_replicas(address, 1);
+            }
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! The client of a workload, and the servers that it talks to.
 
+use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 
@@ -7,6 +8,7 @@ use libtest_mimic::Failed;
 use sextant_redo::FeatureLevel;
 use sextant_sql::StatementKind;
 use sextant_testkit::DEADLINE;
+use sextant_testkit::web::WebSocket;
 use sextant_volume::memory::MemoryStore;
 use tokio::runtime::Runtime;
 
@@ -15,7 +17,11 @@ use super::processes::Processes;
 use crate::file::{self, Answer};
 use crate::session::Session;
 
-pub(super) type Client = Session<TcpStream>;
+pub(super) trait Transport: Read + Write {}
+
+impl<T: Read + Write> Transport for T {}
+
+pub(super) type Client = Session<Box<dyn Transport>>;
 
 /// The servers that a run needs.
 #[derive(Clone, Copy, Default)]
@@ -26,6 +32,9 @@ pub(super) struct Layout {
     pub(super) has_replica: bool,
     pub(super) has_router: bool,
     pub(super) has_pool: bool,
+    /// Whether the client has `sextant.route_reads = auto`.
+    pub(super) routes_reads: bool,
+    pub(super) uses_websocket: bool,
     /// Whether this is a control run.
     pub(super) is_control: bool,
     /// Whether the engine reports the session's state to the client, as it does to a router.
@@ -100,7 +109,7 @@ pub(super) fn connect(address: SocketAddr, settings: &[(&str, &str)]) -> Result<
     let stream = TcpStream::connect(address)?;
     stream.set_nodelay(true)?;
     stream.set_read_timeout(Some(DEADLINE))?;
-    Ok(Session::start(stream, "postgres", settings))
+    Ok(Session::start(Box::new(stream), "postgres", settings))
 }
 
 impl Servers {
@@ -108,6 +117,19 @@ impl Servers {
         match self {
             Servers::Local(engine) => engine.address,
             Servers::Real(processes) => processes.entrance(),
+        }
+    }
+
+    /// Opens the session that runs the workload.
+    fn connect_client(&self, layout: Layout) -> Result<Client, Failed> {
+        let mut settings = Vec::new();
+        settings.extend(layout.reports_state.then_some(("sextant.router", "on")));
+        settings.extend(layout.routes_reads.then_some(("sextant.route_reads", "auto")));
+        match self {
+            Servers::Real(processes) if layout.uses_websocket => {
+                Ok(Session::start(Box::new(WebSocket::connect(processes.web())), "postgres", &settings))
+            }
+            _ => connect(self.entrance(), &settings),
         }
     }
 }
@@ -118,8 +140,7 @@ impl Stage {
             true => Servers::Real(Box::new(Processes::start(layout)?)),
             false => Servers::Local(LocalEngine::start(crate::prepared::prepared_store(), layout)?),
         };
-        let settings: &[_] = if layout.reports_state { &[("sextant.router", "on")] } else { &[] };
-        let mut client = connect(servers.entrance(), settings)?;
+        let mut client = servers.connect_client(layout)?;
         client.run_or_panic(file::SETUP);
         Ok(Stage { client, servers, layout, settings: Vec::new(), generation: 0, faults: Vec::new() })
     }
@@ -140,6 +161,13 @@ impl Stage {
         match &self.servers {
             Servers::Local(_) => None,
             Servers::Real(processes) => processes.replica(),
+        }
+    }
+
+    pub(super) fn processes(&self) -> Result<&Processes, Failed> {
+        match &self.servers {
+            Servers::Local(_) => Err("the layout has no processes".into()),
+            Servers::Real(processes) => Ok(processes),
         }
     }
 
@@ -186,7 +214,7 @@ impl Stage {
         }
         self.generation += 1;
         if self.layout.is_control || change != Change::Switchover {
-            self.client = connect(self.entrance(), &[])?;
+            self.client = self.servers.connect_client(self.layout)?;
             for sql in &self.settings {
                 self.client.run(sql);
             }

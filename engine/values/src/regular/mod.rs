@@ -153,6 +153,12 @@ pub fn regex_matches_in(
     compile(pattern, Flags { ignore_case, ..Flags::for_collation(collation) })?.is_match(text)
 }
 
+/// Returns `None` if the regular expression does not match `text`, and otherwise the text of its first group, if that has matched.
+pub fn regex_first_group<'t>(text: &'t str, pattern: &str) -> SqlResult<Option<Option<&'t str>>> {
+    let found = compile(pattern, Flags::default())?.find(text, 0)?;
+    Ok(found.map(|found| (found.group_count() > 0).then(|| found.group_text(1)).flatten()))
+}
+
 fn compiled(pattern: &str, flags: Flags) -> SqlResult<Compiled> {
     sextant_resources::reserve(pattern.len().saturating_mul(COMPILED_BYTES_PER_BYTE));
     let regex = Regex::new(parse::parse(pattern, flags)?)?;

@@ -4,12 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::{BufMut, Bytes};
-use sextant_node::router_protocol::{BLOCK, BlockReport, RECEIPT, ReceiptReport};
+use sextant_node::router_protocol::{BLOCK, BlockReport, NEEDS_WRITER, RECEIPT, ReceiptReport};
 use sextant_pgwire::packet::{self, HEADER, message, put_text};
 
 use super::script::{Op, bare};
 use crate::conversation::{FAILED, IDLE, IN_BLOCK, Link};
 use crate::errors::ENGINE_ENDS;
+
+const DECLINED: &str = "40001";
 
 /// The durable state, and the clock that starts a fault.
 #[derive(Default)]
@@ -45,6 +47,8 @@ impl Volume {
 pub(super) struct Engine {
     /// Whether the engine behaves as release 0.3.0 does.
     is_old: bool,
+    /// Whether the engine is a replica, which declines all statements but queries.
+    pub(super) is_replica: bool,
     pub(super) input: VecDeque<Bytes>,
     /// The replies that are on their way to the router.
     pub(super) output: VecDeque<Bytes>,
@@ -79,7 +83,7 @@ impl Engine {
         let link = if is_old {
             Link::default()
         } else {
-            Link { volume: Some(1), receipt: ReceiptReport::Id(receipt) }
+            Link { volume: Some(1), receipt: ReceiptReport::Id(receipt), ..Link::default() }
         };
         (Engine { is_old, receipt, ..Engine::default() }, link)
     }
@@ -115,7 +119,7 @@ impl Engine {
                     _ => self.block.status = FAILED,
                 }
                 self.report_block();
-                self.buffer.push(error("ERROR", code, ""));
+                self.buffer.push(error("ERROR", code, if code == DECLINED { NEEDS_WRITER } else { "" }));
                 self.is_skipping = true;
                 self.flush();
             }
@@ -170,6 +174,9 @@ impl Engine {
         let (status, mut tag) = (self.block.status, "DONE");
         let next = if op == Op::CommitAndChain { IN_BLOCK } else { IDLE };
         match op {
+            _ if self.is_replica && !matches!(op, Op::Select | Op::Fail) => {
+                return Err(Stop::Error(DECLINED));
+            }
             Op::CommitAndChain | Op::Savepoint | Op::RollbackTo if status == IDLE => {
                 return Err(Stop::Error("25P01"));
             }

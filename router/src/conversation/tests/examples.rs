@@ -10,10 +10,11 @@ use super::{movable_session, pool_is_full, shown, split};
 use crate::conversation::{Answer, Conversation, FAILED, IDLE, IN_BLOCK, Link, Relay, Step};
 use crate::errors::ENGINE_ENDS;
 
-const KILLED: Link = Link { volume: Some(1), receipt: ReceiptReport::Id(1) };
-const STOPPED: Link = Link { volume: Some(1), receipt: ReceiptReport::Unused };
-const REPLICA: Link = Link { volume: Some(1), receipt: ReceiptReport::ReadOnly };
-const OLD: Link = Link { volume: None, receipt: ReceiptReport::Missing };
+const KILLED: Link = Link { volume: Some(1), receipt: ReceiptReport::Id(1), ..OLD };
+const STOPPED: Link = Link { receipt: ReceiptReport::Unused, ..KILLED };
+const REPLICA: Link = Link { receipt: ReceiptReport::ReadOnly, ..KILLED };
+const OLD: Link =
+    Link { volume: None, receipt: ReceiptReport::Missing, has_extensions: false, takes_offers: false };
 
 /// Sends messages, and summarizes all that follows for the client.
 fn send(conversation: &mut Conversation, messages: &[Bytes]) -> String {

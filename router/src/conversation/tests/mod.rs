@@ -15,7 +15,8 @@ use sextant_pgwire::packet::{self, HEADER};
 use self::engine::{Engine, Volume};
 use self::judge::{check, judge};
 use self::script::{Op, Script, bare};
-use super::{Answer, Conversation, Question, Relay, Step};
+use super::placement::{Judge, Scan, Verdict, scan};
+use super::{Answer, Conversation, Link, Question, Relay, Step};
 use crate::errors::RouterError;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +61,7 @@ struct World<'a> {
     is_pooled: bool,
     is_pool_full: bool,
     has_old_engines: bool,
+    routes_reads: bool,
     volume: Volume,
     engine: Option<Engine>,
     conversation: Conversation,
@@ -68,7 +70,7 @@ struct World<'a> {
     unsent: VecDeque<Bytes>,
     replies: Vec<Bytes>,
     fatal: Option<&'static str>,
-    /// The ways in which losses were resolved.
+    /// The ways in which losses and offers were resolved.
     resolutions: Vec<String>,
 }
 
@@ -82,6 +84,7 @@ impl World<'_> {
             is_pooled: rng.bool() || fault == Fault::FullPool,
             is_pool_full: false,
             has_old_engines: seed % 4 == 3,
+            routes_reads: seed.is_multiple_of(2),
             rng,
             volume,
             engine: None,
@@ -128,12 +131,47 @@ impl World<'_> {
                 let reply = engine.output.pop_front().expect("a reply");
                 self.relay(reply);
             }
-            _ => self.conversation.on_client_message(self.unsent.pop_front().expect("a message")),
+            _ => {
+                if !self.offer() {
+                    self.conversation.on_client_message(self.unsent.pop_front().expect("a message"));
+                }
+            }
         }
         self.take_steps();
         if self.is_pooled && self.conversation.is_idle() && self.engine.take().is_some() {
             self.conversation.detach();
         }
+        true
+    }
+
+    /// Offers the client's next request to a replica, and returns whether that has run it.
+    fn offer(&mut self) -> bool {
+        if !(self.routes_reads && self.conversation.is_idle()) {
+            return false;
+        }
+        let input = Bytes::from(self.unsent.make_contiguous().concat());
+        let Scan::Request { len, .. } = scan(&input, &self.conversation.state, ()) else { return false };
+        let (request, (mut replica, link)) = (input.slice(..len), self.open(false));
+        (replica.is_replica, replica.input) = (true, split(request.clone()).collect());
+        while !replica.input.is_empty() {
+            if !replica.work(&mut self.volume) {
+                replica.stop(true);
+                break;
+            }
+        }
+        let verdict = Judge::default().follow(&replica.output.make_contiguous().concat());
+        self.resolutions.push(format!("{:.4}", format!("{:?}", verdict.expect("the replies decide"))));
+        if verdict != Some(Verdict::Accepted) {
+            return false;
+        }
+        self.unsent.drain(..split(request.clone()).count());
+        if self.engine.take().is_some() {
+            self.conversation.detach();
+        }
+        self.conversation.attach(link);
+        self.conversation.record_accepted(&request);
+        replica.output.into_iter().for_each(|reply| assert!(self.relay(reply)));
+        self.conversation.detach();
         true
     }
 
@@ -194,16 +232,22 @@ impl World<'_> {
     }
 
     fn connect(&mut self) {
-        let (mut engine, link) =
-            Engine::connect(&mut self.volume, self.has_old_engines && self.rng.u8(..4) > 0);
+        let is_old = self.has_old_engines && self.rng.u8(..4) > 0;
+        let (engine, link) = self.open(is_old);
+        self.engine = Some(engine);
+        self.conversation.attach(link);
+    }
+
+    /// Returns a connection that has the session's state.
+    fn open(&mut self, is_old: bool) -> (Engine, Link) {
+        let (mut engine, link) = Engine::connect(&mut self.volume, is_old);
         let (restore, _) = self.conversation.state.restore(&movable_session().state);
         let unnamed = self.conversation.state.unnamed_statement_for(b"H").unwrap_or_default();
         for parse in split(restore).chain(split(unnamed)).filter(|message| message[0] == b'P') {
             let (name, rest) = packet::text(&parse[HEADER..]);
             engine.statements.insert(name.to_owned(), Op::of(packet::text(rest).0));
         }
-        self.engine = Some(engine);
-        self.conversation.attach(link);
+        (engine, link)
     }
 
     fn verdict(&self) -> Result<(), String> {
@@ -218,9 +262,10 @@ impl World<'_> {
 #[test]
 fn what_a_client_is_told_agrees_with_the_data() {
     let (mut resolutions, mut runs) = (BTreeSet::new(), 0);
-    for seed in 0..sextant_testkit::by_tier(30, 50, 3000) {
+    for seed in 0..sextant_testkit::by_tier(40, 60, 3000) {
         let mut rng = Rng::with_seed(seed);
-        let script = Script::generate(&mut rng);
+        let script =
+            if seed % 5 == 4 { Script::generate_for_http(&mut rng) } else { Script::generate(&mut rng) };
         for fault in [Fault::Switchover, Fault::Kill, Fault::PowerLoss, Fault::FullPool] {
             let mut run = |faults_at: Vec<usize>| {
                 let world = World::play(&script, seed, fault, faults_at.clone());
@@ -245,5 +290,6 @@ fn what_a_client_is_told_agrees_with_the_data() {
         }
     }
     println!("{runs} runs");
-    assert_eq!(resolutions.len(), 5, "only {resolutions:?} have occurred");
+    // A loss has five resolutions, and an offer three verdicts.
+    assert_eq!(resolutions.len(), 8, "only {resolutions:?} have occurred");
 }

@@ -55,6 +55,7 @@ impl Op {
         let numbered = [Insert(n), Copy(n), Call(n, n + 1), Prepare(n), CommitPrepared(n)];
         match sql {
             "begin" => Begin,
+            "commit" => Commit,
             "rollback to savepoint lost_with_its_engine" => Fail,
             _ => plain.into_iter().chain(numbered).find(|op| op.sql() == sql).expect(sql),
         }
@@ -134,6 +135,36 @@ impl Script {
         script
     }
 
+    /// Returns the messages of some HTTP requests.
+    pub(super) fn generate_for_http(rng: &mut Rng) -> Script {
+        use Op::*;
+        let mut script = Script::default();
+        for n in (1..=rng.u32(1..=4)).map(|unit| 10 * unit) {
+            let query = |op: &Op| serde_json::json!({"query": op.sql()});
+            let (ops, body) =
+                match rng.choice([Insert(n), Select, Fail, Call(n + 4, n + 5), Begin, Begin, Begin]) {
+                    Some(Begin) | None => {
+                        let batch =
+                            [Insert(n), if rng.u8(..4) == 0 { Poison } else { Select }, Insert(n + 1)];
+                        script.atomic.push([n, n + 1]);
+                        let body =
+                            serde_json::json!({"queries": batch.iter().map(query).collect::<Vec<_>>()});
+                        ([&[Begin], &batch[..], &[Commit]].concat(), body)
+                    }
+                    Some(op) => (vec![op], query(&op)),
+                };
+            let messages = crate::translate_request(body.to_string().as_bytes()).expect("a valid request");
+            // A failed batch leaves a block open, which the end of its session rolls back.
+            script.requests.push(Request {
+                ops,
+                messages: super::split(messages).collect(),
+                is_pipelined: false,
+            });
+            script.add(vec![Rollback], false, rng);
+        }
+        script
+    }
+
     /// Returns the statements of one piece of work, whose rows are numbered from `n`.
     fn unit(&mut self, n: u32, rng: &mut Rng) -> Vec<Op> {
         use Op::*;
@@ -147,7 +178,7 @@ impl Script {
         ops.push(write(rng, n + 1));
         self.atomic.push([n, n + 1]);
         self.unwanted.push(n + 2);
-        match rng.u8(..if self.has_only_blocks { 4 } else { 9 }) {
+        match rng.u8(..if self.has_only_blocks { 4 } else { 10 }) {
             0 | 1 => ops.push(Commit),
             2 => {
                 ops.push(Rollback);
@@ -161,6 +192,7 @@ impl Script {
             5 => ops.extend([Prepare(n), CommitPrepared(n)]),
             6 => ops = vec![Call(n + 4, n + 5)],
             7 => ops = vec![write(rng, n + 4)],
+            8 => ops = vec![Select],
             _ => ops = vec![Select, Insert(n + 4)],
         }
         ops

@@ -11,6 +11,7 @@
 //! | [`sql`] | SQL statements and PL/pgSQL blocks |
 //! | [`xpath`] | XPath expressions and the XML documents that they read |
 //! | [`openpgp`] | the messages and options of `pgp_sym_decrypt` and `pgp_sym_encrypt` |
+//! | [`web`] | OAUTHBEARER messages, and the bodies of HTTP requests |
 //! | `builtin` | calling a built-in SQL function |
 //! | [`input`] | reading numbers and choices from the input bytes |
 //!
@@ -27,6 +28,7 @@ pub mod pgwire;
 pub mod redo;
 pub mod sql;
 pub mod tree;
+pub mod web;
 pub mod xpath;
 
 /// A fuzz target and its seeds.
@@ -56,4 +58,6 @@ pub const TARGETS: &[Target] = &[
     Target { name: "sql", run: sql::fuzz_statements, seeds: sql::seeds },
     Target { name: "xpath", run: xpath::fuzz_paths, seeds: xpath::seeds },
     Target { name: "openpgp", run: openpgp::fuzz_messages, seeds: openpgp::seeds },
+    Target { name: "bearer", run: web::fuzz_bearer, seeds: web::bearer_seeds },
+    Target { name: "web_request", run: web::fuzz_web_request, seeds: web::web_request_seeds },
 ];

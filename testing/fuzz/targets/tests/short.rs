@@ -115,4 +115,6 @@ short! {
     sql: 40_000,
     xpath: 20_000,
     openpgp: 10_000,
+    bearer: 20_000,
+    web_request: 20_000,
 }
