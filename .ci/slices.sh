@@ -166,6 +166,9 @@ done
 for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine activerecord pgadmin {programs,regression}{15,18}; do
     slice "tools-$tool" release .ci/tools "$sextant" "$tool"
 done
+for clients in logins web-clients read-routing; do
+    slice "$clients" release ".ci/$clients" "$sextant"
+done
 slice word-lists release .ci/word-lists "$sextant"
 slice own-text release .ci/own-text "$sextant"
 
@@ -234,7 +237,7 @@ slice dumps tests with_postgres_18 tests --test answers -- ::dumped
 for condition in tiny_cache old_snapshot policy restart; do
     slice "crossing-$condition" tests tests --test answers -- "crossing::$condition"
 done
-for condition in replica pool branch switchover pairs; do
+for condition in replica routing websocket http pool branch switchover pairs; do
     for n in 1 2 3; do
         slice "crossing-$condition-$n" tests with "SEXTANT_CROSSING_PART=$n/3" tests --test answers -- "crossing::$condition"
     done
