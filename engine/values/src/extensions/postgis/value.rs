@@ -24,7 +24,7 @@ pub(super) const WGS84: i32 = 4326;
 impl From<Error> for SqlError {
     fn from(error: Error) -> SqlError {
         let code = match error.kind {
-            ErrorKind::Parameter => sqlstate::INVALID_PARAMETER,
+            ErrorKind::Parameter => sqlstate::INVALID_PARAMETER_VALUE,
             ErrorKind::Unsupported => sqlstate::FEATURE_NOT_SUPPORTED,
             ErrorKind::Limit => sqlstate::PROGRAM_LIMIT,
             _ => sqlstate::INTERNAL,
