@@ -222,6 +222,14 @@ pub fn with_modifiers(ty: SqlType, modifiers: &[Expr]) -> SqlResult<SqlType> {
     if modifiers.is_empty() {
         return Ok(ty);
     }
+    if let Some(named) = ty.named_modifiers() {
+        let word = |expr: &Expr| match &expr.kind {
+            ExprKind::Column(names) if names.len() == 1 => Ok(names.concat()),
+            _ => modifier_text(expr),
+        };
+        let words = modifiers.iter().map(word).collect::<SqlResult<Vec<_>>>()?;
+        return Ok(SqlType { typmod: (named.parse)(ty, &words)?, ..ty });
+    }
     with_numeric_modifiers(ty, &modifiers.iter().map(modifier).collect::<SqlResult<Vec<i64>>>()?)
 }
 
@@ -254,13 +262,16 @@ pub fn modifier_not_allowed_error(name: &str) -> SqlError {
     SqlError::syntax(format!("type modifier is not allowed for type \"{name}\""))
 }
 
+fn modifier_text(expr: &Expr) -> SqlResult<String> {
+    match &expr.kind {
+        ExprKind::Literal(Literal::Integer(number)) => Ok(number.to_string()),
+        ExprKind::Literal(Literal::Number(text) | Literal::String(text)) => Ok(text.clone()),
+        _ => Err(SqlError::syntax("type modifiers must be simple constants or identifiers")),
+    }
+}
+
 fn modifier(expr: &Expr) -> SqlResult<i64> {
-    let number = match &expr.kind {
-        ExprKind::Literal(Literal::Integer(number)) => Some(i64::from(*number)),
-        ExprKind::Literal(Literal::Number(text) | Literal::String(text)) => text.trim().parse().ok(),
-        _ => return Err(SqlError::syntax("type modifiers must be simple constants or identifiers")),
-    };
-    number.ok_or_else(|| refused("invalid type modifier".to_owned()))
+    modifier_text(expr)?.trim().parse().map_err(|_| refused("invalid type modifier".to_owned()))
 }
 
 fn with_length(ty: SqlType, length: i64) -> SqlResult<SqlType> {

@@ -27,7 +27,7 @@ pub fn builtin_cost(name: &str) -> f32 {
     match name {
         "to_tsvector" | "json_to_tsvector" | "jsonb_to_tsvector" | "ts_headline" => 100.0,
         "to_tsquery" | "plainto_tsquery" | "phraseto_tsquery" | "websearch_to_tsquery" => 100.0,
-        _ => 1.0,
+        _ => sextant_values::extensions::declared_named(name).iter().map(|of| of.cost).fold(1.0, f32::max),
     }
 }
 

@@ -75,7 +75,7 @@ pub use index_meaning::{
 };
 pub use large_object::LargeObjectOp;
 pub use leakproof::{has_leakproof_comparisons, is_leakproof_cast, is_leakproof_function};
-pub use overloads::{has_extension_type, of_extensions, of_values, resolve_overload};
+pub use overloads::{extension_call, has_extension_type, of_extensions, of_values, resolve_overload};
 pub use partial_read::ColumnUse;
 pub use patterns::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE};
 pub use pure_call::pure_part;

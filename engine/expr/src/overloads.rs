@@ -7,7 +7,7 @@ use sextant_values::functions::ScalarBody;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::{SqlType, extensions, functions, oids};
 
-use crate::{Function, FunctionImpl};
+use crate::{Call, Expr, Function, FunctionImpl};
 
 /// The functions and operators of [`extensions::ALL`], by name.
 static OF_EXTENSIONS: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
@@ -17,6 +17,9 @@ static OF_EXTENSIONS: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| 
         for (name, function) in functions.chain(extension.operator_functions()) {
             by_name.entry(name).or_default().push(Function { name, ..of_values(function) });
         }
+    }
+    for (declared, _) in extensions::SUPPORTED.iter().flat_map(|support| support.functions()) {
+        by_name.entry(declared.function.name).or_default().push(of_values(&declared.function));
     }
     by_name
 });
@@ -57,6 +60,12 @@ pub fn resolve_overload(
         ),
         found => found,
     }
+}
+
+/// Builds the call of an extension's function for arguments that have exactly its parameter types.
+pub fn extension_call(name: &str, args: Vec<Expr>, arg_types: Vec<SqlType>) -> Option<Expr> {
+    let ResolvedBuiltin { function, result, .. } = resolve(OF_EXTENSIONS.get(name)?, &arg_types).ok()?;
+    Some(Expr::Call(Box::new(Call { function, args, arg_types, result_type: result, expands_variadic: false })))
 }
 
 /// Resolves a call to a built-in operator that does not depend on the session.

@@ -10,7 +10,8 @@ use super::apply::parameterize_condition;
 use super::join::{Side, side};
 use super::physical::build_replacement;
 use super::remapped::RemappedPlan;
-use super::{Request, index_method, order, security};
+use super::selectivity::{TableColumn, combined_selectivity};
+use super::{Request, estimate, index_method, order, security};
 use crate::PlannerContext;
 
 /// Whether an index of the table `inner` answers one of the join's conditions, in which the columns of `inner` come last.
@@ -22,6 +23,13 @@ fn has_index(inner: &Rel, conditions: &[Expr], outer_width: usize) -> bool {
     security::retain_for_access(inner, &mut conditions);
     let access = order::table_of(inner).and_then(|table| index_method::choose(table, &conditions));
     access.is_some_and(|access| !access.has_only_comparisons())
+}
+
+/// Estimates the rows of a table that pass `filters`, in which its columns start at `offset`.
+fn filtered_rows(rel: &Rel, filters: &[Expr], offset: usize) -> Option<f64> {
+    let table = order::table_of(rel)?;
+    let columns = |n: usize| Some(TableColumn { table, column: n.checked_sub(offset).filter(|n| *n < table.columns.len())? });
+    Some(estimate::rows_of(table) * combined_selectivity(filters, &columns))
 }
 
 /// Returns the plan, or `None` if no such index exists or the join can be hashed.
@@ -41,6 +49,11 @@ pub(super) fn build(
     let (left_width, right_width) = (left.width(), right.width());
     let mut conditions = if kind == JoinKind::Inner { request.filters.clone() } else { Vec::new() };
     on.into_iter().for_each(|on| on.clone().collect_conjuncts(&mut conditions));
+    let rows = |rel, own, offset| {
+        let filters = conditions.iter().filter(|condition| side(condition, left_width) == own);
+        filtered_rows(rel, &filters.cloned().collect::<Vec<_>>(), offset)
+    };
+    let is_right_smaller = rows(right, Side::Right, left_width).zip(rows(left, Side::Left, 0)).is_some_and(|(right, left)| right < left);
     conditions.retain(|condition| side(condition, left_width) == Side::Both);
     if conditions.iter().any(|condition| matches!(condition, Expr::Compare(Comparison::Eq, ..))) {
         return None;
@@ -54,14 +67,16 @@ pub(super) fn build(
             request.clone(),
         )
     };
-    if has_index(right, &conditions, left_width) {
-        let width = if kind.outputs_left_only() { left_width } else { left_width + right_width };
-        return Some(nested_loop(left, right, (0..width).map(Expr::Column).collect(), on.cloned()));
-    }
     let exchanged: Vec<Expr> =
         (right_width..right_width + left_width).chain(0..right_width).map(Expr::Column).collect();
-    let mut on = on.cloned();
-    conditions.iter_mut().chain(&mut on).for_each(|condition| condition.substitute_columns(&exchanged));
-    (kind == JoinKind::Inner && has_index(left, &conditions, right_width))
-        .then(|| nested_loop(right, left, exchanged, on))
+    let can_search_right = has_index(right, &conditions, left_width);
+    conditions.iter_mut().for_each(|condition| condition.substitute_columns(&exchanged));
+    // If both tables have an index, fewer searches in the larger one cost less.
+    if kind == JoinKind::Inner && (is_right_smaller || !can_search_right) && has_index(left, &conditions, right_width) {
+        let mut on = on.cloned();
+        on.iter_mut().for_each(|on| on.substitute_columns(&exchanged));
+        return Some(nested_loop(right, left, exchanged, on));
+    }
+    let width = if kind.outputs_left_only() { left_width } else { left_width + right_width };
+    can_search_right.then(|| nested_loop(left, right, (0..width).map(Expr::Column).collect(), on.cloned()))
 }

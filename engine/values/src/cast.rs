@@ -149,7 +149,9 @@ pub fn cast(
     f: &FormatContext<'_>,
 ) -> SqlResult<Datum> {
     let converted = match (value, to.oid) {
-        (Datum::Array(_) | Datum::Custom(_), _) if let Some(cast) = extensions::cast_between(from, to) => {
+        (Datum::Array(_) | Datum::Custom(_) | Datum::Bytea(_) | Datum::Shape(_), _)
+            if let Some(cast) = extensions::cast_between(from, to) =>
+        {
             return coerce_length((cast.convert)(value, to)?, to, explicit);
         }
         (Datum::Custom(_), _) if from.oid == to.oid => return coerce_length(value.clone(), to, explicit),

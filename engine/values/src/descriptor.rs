@@ -67,6 +67,16 @@ pub trait DataType: Any + Debug + PartialEq + Send + Sync + Sized {
         Ok(())
     }
 
+    /// Returns the value that a column of type `ty` stores for this one, if that is another.
+    fn adapted_to(&self, _ty: SqlType) -> SqlResult<Option<Self>> {
+        Ok(None)
+    }
+
+    /// Returns the value's JSON text, if it is not simply its text format as a string.
+    fn to_json(&self) -> Option<SqlResult<String>> {
+        None
+    }
+
     fn into_datum(self) -> Datum {
         Datum::Custom(Arc::new(self))
     }
@@ -84,6 +94,14 @@ pub trait DescribedValue: Any + Debug + Send + Sync {
     fn stored_type(&self) -> SqlType;
     fn size_bytes(&self) -> usize;
     fn check_against(&self, ty: SqlType) -> SqlResult<()>;
+
+    fn datum_adapted_to(&self, _ty: SqlType) -> SqlResult<Option<Datum>> {
+        Ok(None)
+    }
+
+    fn json_text(&self) -> Option<SqlResult<String>> {
+        None
+    }
 }
 
 impl<T: DataType> DescribedValue for T {
@@ -121,6 +139,14 @@ impl<T: DataType> DescribedValue for T {
 
     fn check_against(&self, ty: SqlType) -> SqlResult<()> {
         self.check(ty)
+    }
+
+    fn datum_adapted_to(&self, ty: SqlType) -> SqlResult<Option<Datum>> {
+        self.adapted_to(ty)?.map(|adapted| checked(adapted, ty)).transpose()
+    }
+
+    fn json_text(&self) -> Option<SqlResult<String>> {
+        self.to_json()
     }
 }
 
@@ -188,6 +214,16 @@ impl TypeDescriptor {
     }
 }
 
+/// The functions of a type whose modifiers may be names, as in `geometry(Point, 4326)`.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct NamedModifiers {
+    /// Returns the type modifier for the texts of at least one name or constant.
+    pub parse: fn(SqlType, &[String]) -> SqlResult<i32>,
+    /// Returns what follows the type's name.
+    pub show: fn(SqlType) -> String,
+}
+
 /// A type of an extension.
 #[derive(Debug)]
 pub struct ExtensionType {
@@ -195,6 +231,7 @@ pub struct ExtensionType {
     pub(crate) descriptor: TypeDescriptor,
     /// Whether the type has comparison operators.
     pub is_comparable: bool,
+    named_modifiers: Option<NamedModifiers>,
 }
 
 impl ExtensionType {
@@ -209,7 +246,12 @@ impl ExtensionType {
             names: BuiltinType::of_extension(ty.oid, names),
             descriptor: TypeDescriptor::of::<T>(),
             is_comparable,
+            named_modifiers: None,
         }
+    }
+
+    pub(crate) const fn with_named_modifiers(self, modifiers: NamedModifiers) -> ExtensionType {
+        ExtensionType { named_modifiers: Some(modifiers), ..self }
     }
 
     #[must_use]
@@ -219,6 +261,12 @@ impl ExtensionType {
 }
 
 impl SqlType {
+    /// Returns the functions for the modifiers of a type that accepts names there.
+    #[must_use]
+    pub fn named_modifiers(self) -> Option<NamedModifiers> {
+        extensions::type_by_oid(self.oid)?.1.named_modifiers
+    }
+
     /// Returns the descriptor of a type that implements [`DataType`].
     #[inline]
     #[must_use]

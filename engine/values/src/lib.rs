@@ -144,7 +144,7 @@ pub use datetime::{
     make_date, now_micros, round_to_precision, unix_to_pg_micros,
 };
 pub use datum::Datum;
-pub use descriptor::{DataType, DescribedValue, ExtensionType, TypeDescriptor};
+pub use descriptor::{DataType, DescribedValue, ExtensionType, NamedModifiers, TypeDescriptor};
 pub use enumeration::{EnumLabel, EnumType};
 pub use error::{SqlError, SqlResult};
 pub use field::encode_field;

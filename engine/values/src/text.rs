@@ -296,7 +296,10 @@ fn truncated(text: &str, bytes: usize) -> &str {
 /// Times, intervals, numerics and bit strings are coerced to their declared precision or length. Other types are unchanged.
 pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Datum> {
     if let Datum::Custom(value) = &datum {
-        return value.check_against(ty).map(|()| datum.clone());
+        return match value.datum_adapted_to(ty)? {
+            Some(adapted) => Ok(adapted),
+            None => value.check_against(ty).map(|()| datum.clone()),
+        };
     }
     if let Some(digits) = ty.time_precision() {
         return Ok(match datum {

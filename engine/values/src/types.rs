@@ -569,7 +569,11 @@ impl SqlType {
     /// Returns the character that separates values of this type in the text of an array, as in `typdelim`.
     #[must_use]
     pub fn array_delimiter(self) -> char {
-        if self.oid == oids::BOX { ';' } else { ',' }
+        match self.oid {
+            oids::BOX => ';',
+            oid if oid == SqlType::GEOMETRY.oid || oid == SqlType::GEOGRAPHY.oid => ':',
+            _ => ',',
+        }
     }
 
     /// Whether this is regclass or another reg* type, which displays an OID as a name.
@@ -672,6 +676,9 @@ impl SqlType {
         }
         if let Some(n) = self.bit_length() {
             return format!("{}({n})", self.name());
+        }
+        if let Some(modifiers) = self.named_modifiers() {
+            return self.name().to_owned() + &(modifiers.show)(self);
         }
         if self.typmod >= 0 && self.descriptor().is_some() {
             return format!("{}({})", self.name(), self.typmod);

@@ -20,11 +20,17 @@ pub struct ExtensionScript {
     /// extension. Other scripts run as a superuser.
     pub has_own_schema: bool,
     /// The tables and sequences whose contents a dump includes, each with a WHERE clause or none. In the clause, `@extowner@`
-    /// stands for the OID of the relation's owner.
+    /// stands for the OID of the relation's owner, and `@extschema@` for the extension's schema.
     dumped: &'static [(&'static str, &'static str)],
 }
 
-static SCRIPTS: [ExtensionScript; 4] = [
+static SCRIPTS: [ExtensionScript; 5] = [
+    ExtensionScript {
+        extension: "postgis",
+        sql: include_str!("postgis.sql"),
+        has_own_schema: false,
+        dumped: &[("spatial_ref_sys", "WHERE NOT @extschema@._postgis_is_builtin_srid(srid)")],
+    },
     ExtensionScript {
         extension: "postgres_fdw",
         sql: include_str!("postgres_fdw.sql"),
@@ -74,7 +80,8 @@ impl Extension {
 
     /// Whether ALTER EXTENSION can move the extension to another schema.
     pub fn is_relocatable(&self) -> bool {
-        self.oid != crate::PLPGSQL.oid && self.script().is_none_or(|script| !script.has_own_schema)
+        // The bodies of the functions of `postgis` name its schema.
+        !matches!(self.name, "plpgsql" | "postgis") && self.script().is_none_or(|script| !script.has_own_schema)
     }
 }
 
@@ -109,7 +116,8 @@ impl CatalogSnapshot {
             .filter_map(|(name, condition)| {
                 let oid = self.script_relation(extension, name)?.oid();
                 let owner = self.owner_of(ObjectAddress::Relation(oid, 0));
-                Some((oid, condition.replace("@extowner@", &owner.to_string())))
+                let schema = crate::quote_if_needed(self.namespace_name(self.extension_schema(extension)?)?);
+                Some((oid, condition.replace("@extowner@", &owner.to_string()).replace("@extschema@", &schema)))
             })
             .collect()
     }

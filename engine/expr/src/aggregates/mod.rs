@@ -14,6 +14,7 @@
 //! | `json` | json_agg and related aggregates |
 //! | `ranges` | range_agg, range_intersect_agg |
 //! | `vectors` | sum and avg of vectors |
+//! | `extensions` | the aggregates that extensions declare |
 //! | `two_stage` | the aggregates that combine the results of smaller groups |
 //! | `user_defined` | user-defined aggregates |
 //! | `window` | window functions that are not aggregates |
@@ -24,6 +25,7 @@
 mod collect;
 mod counts;
 mod deviation;
+mod extensions;
 mod extremes;
 mod hypothetical;
 mod json;
@@ -178,7 +180,8 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Aggregate>>> = Lazy::new(|| {
         operator_fold::ALL,
     ];
     let mut by_name: HashMap<_, Vec<Aggregate>> = HashMap::new();
-    tables.into_iter().flatten().for_each(|of| by_name.entry(of.name).or_default().push(*of));
+    let all = tables.into_iter().flatten().copied().chain(extensions::all());
+    all.for_each(|of| by_name.entry(of.name).or_default().push(of));
     by_name
 });
 

@@ -2,7 +2,7 @@
 
 use sextant_catalog::{Extension, Relation};
 use sextant_expr::aggregates::WindowFunction;
-use sextant_expr::{Arm, Call, Expr, FunctionImpl, SimpleCase, aggregates};
+use sextant_expr::{Arm, Call, Expr, FunctionImpl, SimpleCase};
 use sextant_functions::placement::writer_need_of_function;
 use sextant_parser::ast::{Argument, FunctionCall, SpecialCallSyntax};
 use sextant_parser::build;
@@ -81,7 +81,7 @@ impl Binder<'_> {
             );
             return self.expr(&build::builtin_call(&format!("_{name}"), vec![pairs]), scope);
         }
-        let is_aggregate = !aggregates::overloads(name).is_empty();
+        let is_aggregate = self.is_builtin_aggregate_call(call, scope)?;
         let is_bare = call.args.is_empty() && call.within_group.is_empty();
         if WindowFunction::exists(name) && (is_bare || !is_aggregate) {
             let message = format!("window function {name} requires an OVER clause");
@@ -279,7 +279,7 @@ impl Binder<'_> {
 
     pub(super) fn undefined_function(&self, name: &str, given: &[SqlType]) -> SqlError {
         let types: Vec<String> = given.iter().map(|ty| self.type_display_name(*ty)).collect();
-        sextant_functions::undefined(name, &types.join(", "))
+        self.omitted_function(name).unwrap_or_else(|| sextant_functions::undefined(name, &types.join(", ")))
     }
 
     pub(super) fn coalesce(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {

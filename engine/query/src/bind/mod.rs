@@ -68,6 +68,7 @@ mod column_aliases;
 mod conflict;
 mod constraints;
 mod declarations;
+mod declared;
 mod deparse_notes;
 mod deprecated;
 mod depth;

@@ -295,10 +295,13 @@ impl Binder<'_> {
 
     /// Puts bound arguments in declaration order and fills in defaults.
     pub(super) fn complete_arguments(
-        &self,
+        &mut self,
         call: &FunctionCall,
         mut args: Vec<TypedExpr>,
     ) -> SqlResult<Vec<TypedExpr>> {
+        if self.is_declared_function(call.name.name()) {
+            return self.declared_arguments(call, args);
+        }
         if call.args.iter().any(|arg| arg.name.is_some()) {
             return self.reorder_named_arguments(call.name.name(), &call.args, args);
         }

@@ -141,6 +141,9 @@ impl Ddl<'_> {
             self.db.catalog.require_extensions_format("have this extension").await?;
         }
         self.check_member_names(extension, namespace)?;
+        if extension.name == "postgis" {
+            self.db.catalog.require_later_versions_format("have the extension postgis").await?;
+        }
         if extension.name == "bloom" {
             self.db.catalog.require_two_phase_format("have the extension bloom").await?;
         }

@@ -9,12 +9,19 @@ mod cube;
 mod earthdistance;
 pub(crate) mod intarray;
 mod ltree;
+mod postgis;
+mod support;
 pub mod vector;
 
 use std::collections::HashMap;
 
 use sextant_resources::Lazy;
 
+use self::support::declared;
+pub use self::support::{
+    Accumulator, DeclaredFunction, ExtensionAggregate, ExtensionSupport, FunctionGroup, Parameter, SUPPORTED, Search, declared_named,
+    search_for,
+};
 use crate::calling::{Function, ScalarBody, SetReturningFunction};
 use crate::cast::Context;
 use crate::gist::GistClass;
@@ -30,6 +37,7 @@ pub const ALL: &[&ExtensionDefinition] = &[
     &ltree::EXTENSION,
     &MODDATETIME,
     &PG_CRON,
+    &postgis::EXTENSION,
     &TABLEFUNC,
     &vector::EXTENSION,
 ];
@@ -47,7 +55,8 @@ pub struct ExtensionDefinition {
     pub description: &'static str,
     /// The extensions that must be installed first.
     pub requires: &'static [&'static str],
-    /// The OID of the first function. Up to 200 OIDs from here on belong to the extension.
+    /// The OID of the first function. Up to 200 OIDs from here on belong to the extension, and
+    /// an [`ExtensionSupport`] can add more.
     pub first_oid: u32,
     pub types: &'static [ExtensionType],
     pub functions: &'static [Function<ScalarBody>],
@@ -244,6 +253,11 @@ pub fn members_named(name: &str) -> &'static [Member] {
             {
                 add(rows.function.name, rows.function.args, oid);
             }
+            for support in SUPPORTED.iter().filter(|support| support.extension == extension.name) {
+                support.functions().for_each(|(of, oid)| add(of.function.name, of.function.args, oid));
+                let aggregates = support.aggregates.iter().zip(support.first_aggregate_oid..);
+                aggregates.for_each(|(of, oid)| add(of.name, of.args, oid));
+            }
         }
         by_name
     });
@@ -269,8 +283,26 @@ mod tests {
             ("nlevel", &[SqlType::LTREE], 8400),
             ("cube_dim", &[SqlType::CUBE], 8606),
             ("icount", &[SqlType::INT4_ARRAY], 9000),
+            ("geometry_overlaps", &[SqlType::GEOMETRY, SqlType::GEOMETRY], 7000),
+            ("st_extent", &[SqlType::GEOMETRY], 7160),
         ] {
             assert_eq!(member(name, args).map(|member| member.oid), Some(oid), "{name}");
+        }
+    }
+
+    #[test]
+    fn each_further_member_has_its_own_oid_and_signature() {
+        let mut oids = std::collections::HashSet::new();
+        let names = ALL.iter().flat_map(|extension| extension.functions).map(|function| function.name);
+        let rows = ALL.iter().flat_map(|extension| extension.set_returning).map(|rows| rows.function.name);
+        let declared = SUPPORTED.iter().flat_map(|support| support.functions()).map(|(of, _)| of.function.name);
+        let aggregates = SUPPORTED.iter().flat_map(|support| support.aggregates).map(|of| of.name);
+        for name in names.chain(rows).chain(declared).chain(aggregates).collect::<std::collections::BTreeSet<_>>() {
+            assert!(!SUPPORTED.iter().any(|support| support.omits(name)), "{name} is listed as omitted");
+            for one in members_named(name) {
+                assert!(one.oid < 10_000 && oids.insert(one.oid), "{name} has the OID {}", one.oid);
+                assert_eq!(member(name, one.args).map(|first| first.oid), Some(one.oid), "{name} is declared twice");
+            }
         }
     }
 

@@ -1,6 +1,10 @@
 //! What an extension can have besides the members of its [`ExtensionDefinition`](super::ExtensionDefinition): more functions, with
 //! named parameters and defaults, aggregates, and index conditions that follow from calls.
 
+use std::collections::HashMap;
+
+use sextant_resources::Lazy;
+
 use crate::calling::{CallContext, Function, ScalarBody};
 use crate::{Datum, SqlResult};
 
@@ -13,10 +17,44 @@ pub struct ExtensionSupport {
     pub aggregates: &'static [ExtensionAggregate],
     pub first_aggregate_oid: u32,
     pub searches: &'static [Search],
-    /// The beginnings of the original extension's function names. An unknown function with such a name is refused as unsupported.
-    pub name_prefixes: &'static [&'static str],
-    /// The original extension's types that are refused as unsupported.
-    pub omitted_types: &'static [&'static str],
+    /// The names of the original extension's functions that Sextant leaves out, separated by white space.
+    pub(super) omitted_functions: &'static str,
+}
+
+/// The extensions that have further members.
+pub const SUPPORTED: &[&ExtensionSupport] = &[&super::postgis::SUPPORT];
+
+impl ExtensionSupport {
+    /// Iterates over the functions of all groups, each with its OID.
+    pub fn functions(&self) -> impl Iterator<Item = (&'static DeclaredFunction, u32)> + use<> {
+        self.groups.iter().flat_map(|group| group.functions.iter().zip(group.first_oid..))
+    }
+
+    /// Whether the original extension has a function of this name that Sextant leaves out.
+    #[must_use]
+    pub fn omits(&self, function: &str) -> bool {
+        self.omitted_functions.split_whitespace().any(|name| name == function)
+    }
+}
+
+/// Returns the overloads of a function that are declared with their parameters.
+#[must_use]
+pub fn declared_named(name: &str) -> &'static [&'static DeclaredFunction] {
+    static BY_NAME: Lazy<HashMap<&'static str, Vec<&'static DeclaredFunction>>> = Lazy::new(|| {
+        let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+        for (declared, _) in SUPPORTED.iter().flat_map(|support| support.functions()) {
+            by_name.entry(declared.function.name).or_default().push(declared);
+        }
+        by_name
+    });
+    BY_NAME.get(name).map_or(&[], Vec::as_slice)
+}
+
+/// Returns the index condition that follows from a call of this function.
+#[must_use]
+pub fn search_for(function: &str) -> Option<&'static Search> {
+    let mut all = SUPPORTED.iter().flat_map(|support| support.searches);
+    all.find(|search| search.functions.contains(&function))
 }
 
 /// Functions with consecutive OIDs, which are stored. Only append to a group.
@@ -72,7 +110,7 @@ macro_rules! declared {
 pub(super) use declared;
 
 /// The state of an extension's aggregate for one group.
-pub trait Accumulator: Send {
+pub trait Accumulator: Send + Sync {
     /// Adds a row, and returns the number of bytes by which the state has grown. A strict aggregate gets no row with a NULL.
     fn add(&mut self, args: &[Datum], cx: &CallContext<'_>) -> SqlResult<usize>;
 
@@ -82,15 +120,13 @@ pub trait Accumulator: Send {
 
 pub type ExtensionAggregate = Function<fn() -> Box<dyn Accumulator>>;
 
-/// States that `f(a, b, ...)` can only be true if `a OPERATOR b` is, so that an index for the operator can serve the function.
+/// States that `f(a, b, ...)` can only be true if `a OPERATOR b` and `b OPERATOR a` are, so that an index for the operator can serve
+/// the function.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Search {
-    /// The names of the functions, separated by spaces.
-    pub functions: &'static str,
+    pub(super) functions: &'static [&'static str],
     pub operator: &'static str,
-    /// The operator that holds with `b` on its left.
-    pub commuted_operator: &'static str,
     /// The function that enlarges the operator's right operand by the third argument first.
     pub widening: Option<&'static str>,
 }

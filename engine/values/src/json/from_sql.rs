@@ -36,6 +36,7 @@ pub(crate) fn append_json_with_newlines(
         Datum::Text(text) if ty.oid != oids::XML => quote(text, out),
         Datum::Array(array) => append_array(array, &array.items, 0, f, comma, out)?,
         Datum::Record(record) => append_record(record, f, comma, out)?,
+        Datum::Custom(value) if let Some(text) = value.json_text() => out.push_str(&text?),
         _ => {
             let text = scalar_text(datum, ty, f);
             if is_number(ty, &text) { out.push_str(&text) } else { quote(&text, out) }
@@ -130,6 +131,7 @@ pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext
             }
             Node::Object(members)
         }
+        Datum::Custom(value) if let Some(text) = value.json_text() => Node::read(&text?)?.into_owned(),
         _ => {
             let text = scalar_text(datum, ty, f);
             if is_number(ty, &text) { Node::number(&text)? } else { Node::String(Cow::Owned(text)) }

@@ -36,6 +36,20 @@ impl<'a> Node<'a> {
         Node::read(text)?.encode()
     }
 
+    /// Copies the strings of a tree that [`Node::read`] has returned.
+    pub(crate) fn into_owned(self) -> Node<'static> {
+        let owned = |text: Cow<'_, str>| Cow::Owned(text.into_owned());
+        match self {
+            Node::Null | Node::Encoded(_) => Node::Null,
+            Node::Bool(value) => Node::Bool(value),
+            Node::Integer(number) => Node::Integer(number),
+            Node::Number(number) => Node::Number(number),
+            Node::String(text) => Node::String(owned(text)),
+            Node::Array(items) => Node::Array(items.into_iter().map(Node::into_owned).collect()),
+            Node::Object(members) => Node::Object(members.into_iter().map(|(key, value)| (owned(key), value.into_owned())).collect()),
+        }
+    }
+
     /// Parses JSON text into a tree that can be embedded in another value.
     pub(crate) fn read(text: &'a str) -> SqlResult<Node<'a>> {
         let mut scanner = Scanner::new(text);

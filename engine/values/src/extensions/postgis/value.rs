@@ -43,7 +43,7 @@ pub(super) fn clamped_srid(srid: i64) -> i32 {
 }
 
 #[derive(Debug)]
-pub struct Spatial {
+pub(super) struct Spatial {
     stored: Box<[u8]>,
     header: wkb::Header,
     envelope: Option<Envelope>,
@@ -111,8 +111,7 @@ impl Spatial {
     }
 
     /// Returns the value as little-endian EWKB.
-    #[must_use]
-    pub fn ewkb(&self) -> &[u8] {
+    pub(super) fn ewkb(&self) -> &[u8] {
         &self.stored[if self.stored[0] & HAS_BOX == 0 { 1 } else { 1 + BOX_BYTES }..]
     }
 
@@ -135,6 +134,17 @@ impl Spatial {
     /// Returns the exact box in X and Y, or `None` for an empty shape. That of a point gives its X and Y without decoding.
     pub(super) fn envelope_2d(&self) -> Option<Envelope> {
         self.envelope
+    }
+
+    /// Returns X and Y of a point that is not empty.
+    pub(super) fn point(&self) -> Option<Coord> {
+        self.envelope.filter(|_| self.kind() == Kind::Point).map(|envelope| envelope.low)
+    }
+
+    pub(super) fn to_hex(&self) -> String {
+        let mut text = String::new();
+        wkb::write_hex(self.ewkb(), &mut text);
+        text
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -254,6 +264,11 @@ pub(super) fn spatial(datum: &Datum) -> SqlResult<&Spatial> {
 /// Returns the decoded shape of such an argument.
 pub(super) fn shape_of(datum: &Datum) -> SqlResult<&Geometry> {
     spatial(datum)?.geometry()
+}
+
+/// Returns the `geometry` for an argument of the type `text`.
+pub(super) fn parsed(datum: &Datum) -> SqlResult<Datum> {
+    Spatial::input(crate::calling::args::text(datum), SqlType::GEOMETRY).map(Spatial::into_datum)
 }
 
 /// Returns the first two arguments, which must have the same SRID. `function` is the name for the message.
