@@ -313,6 +313,8 @@ impl Writer<'_> {
         self.header(shape.kind(), srid);
         match shape {
             Shape::Point(at) => self.point(*at),
+            // In this dialect PostGIS leaves out the members if all are empty.
+            _ if self.dialect == Dialect::Iso && shape.is_empty() => self.integer(0),
             Shape::LineString(line) => self.path(line),
             Shape::Polygon(rings) => self.polygon(rings),
             Shape::MultiPoint(all) => self.members(Kind::Point, all, |writer, at| writer.point(*at)),
