@@ -1,0 +1,116 @@
+//! The graph of two shapes' edges, in which each link knows its place in both shapes.
+
+use std::collections::HashMap;
+
+use sextant_resources::{checkpoint, reserve};
+
+use super::edges::{Edge, EdgeIndex, EdgeList};
+use super::noding::Noded;
+use super::segment::{Key, key, segment_key};
+use super::{Location, Parts};
+use crate::{Coord, Result};
+
+/// The place of a link or a vertex in one shape.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Place {
+    pub(super) is_on_line: bool,
+    pub(super) is_on_ring: bool,
+    /// Whether a polygon covers the left and the right side.
+    pub(super) sides: [bool; 2],
+}
+
+impl Place {
+    pub(super) fn is_covered(self) -> bool {
+        self.is_on_line || self.is_on_ring || self.sides != [false; 2]
+    }
+
+    fn add(&mut self, other: Place) {
+        self.is_on_line |= other.is_on_line;
+        self.is_on_ring |= other.is_on_ring;
+        self.sides = [self.sides[0] | other.sides[0], self.sides[1] | other.sides[1]];
+    }
+}
+
+/// A stretch that one or more edges share.
+#[derive(Debug)]
+pub(super) struct Link {
+    pub(super) edge: Edge,
+    pub(super) places: [Place; 2],
+}
+
+pub(super) struct Arrangement {
+    pub(super) noded: Noded,
+    pub(super) links: Vec<Link>,
+}
+
+impl Arrangement {
+    /// The polygons of one shape must not overlap. Points are ignored.
+    pub(super) fn new(shapes: [&Parts; 2]) -> Result<Arrangement> {
+        let mut list = EdgeList::default();
+        let [second_start, _] = shapes.map(|parts| {
+            parts.lines.iter().for_each(|line| list.add_path(line, 0));
+            parts.polygons.iter().for_each(|rings| list.add_polygon(rings));
+            list.starts.len()
+        });
+        let noded = Noded::new(list)?;
+        reserve(noded.pieces.len() * 3 * size_of::<Link>());
+        let mut links: Vec<Link> = Vec::with_capacity(noded.pieces.len());
+        let mut positions = HashMap::new();
+        for piece in &noded.pieces {
+            checkpoint();
+            let position = if noded.is_node(piece.from) {
+                *positions.entry(segment_key(piece.from, piece.to)).or_insert(links.len())
+            } else {
+                links.len()
+            };
+            if position == links.len() {
+                links.push(Link { edge: *piece, places: Default::default() });
+            }
+            let link = &mut links[position];
+            let winding = if link.edge.from.equals_2d(piece.from) { piece.winding } else { -piece.winding };
+            link.places[usize::from(piece.path >= second_start)].add(Place {
+                is_on_line: winding == 0,
+                is_on_ring: winding != 0,
+                sides: [winding > 0, winding < 0],
+            });
+        }
+        let mut arrangement = Arrangement { noded, links };
+        for (shape, parts) in shapes.iter().enumerate().filter(|(_, parts)| !parts.polygons.is_empty()) {
+            arrangement.locate_links(shape, &EdgeIndex::of_polygons(&parts.polygons));
+        }
+        Ok(arrangement)
+    }
+
+    /// Finds out which of the links that are not on a shape's rings are within its polygons.
+    fn locate_links(&mut self, shape: usize, area: &EdgeIndex) {
+        let mut previous: Option<(Edge, bool)> = None;
+        for link in self.links.iter_mut().filter(|link| !link.places[shape].is_on_ring) {
+            checkpoint();
+            let edge = link.edge;
+            let is_inside = match previous {
+                Some((before, is_inside)) if self.noded.continues(&before, &edge) => is_inside,
+                _ => {
+                    // An end that is no node is an exact vertex off the rings, whereas the middle is rounded.
+                    let end = edge.ends().into_iter().find(|end| !self.noded.is_node(*end));
+                    area.locate_in_area(end.unwrap_or(edge.from.towards(edge.to, 0.5))) != Location::Exterior
+                }
+            };
+            link.places[shape].sides = [is_inside; 2];
+            previous = Some((edge, is_inside));
+        }
+    }
+
+    /// Returns the ends of links that `is_wanted` accepts, each with the places of all its links.
+    pub(super) fn vertices(&self, is_wanted: &dyn Fn(Coord) -> bool) -> HashMap<Key, (Coord, [Place; 2])> {
+        let mut vertices = HashMap::new();
+        for link in &self.links {
+            checkpoint();
+            for at in link.edge.ends().into_iter().filter(|at| is_wanted(*at)) {
+                let (_, places) = vertices.entry(key(at)).or_insert((at, link.places));
+                places[0].add(link.places[0]);
+                places[1].add(link.places[1]);
+            }
+        }
+        vertices
+    }
+}

@@ -1,0 +1,110 @@
+//! Cuts edges where they meet.
+
+use std::collections::HashSet;
+
+use sextant_resources::{checkpoint, reserve};
+
+use super::edges::{Edge, EdgeList};
+use super::segment::{Key, Meeting, crossing, key};
+use crate::{Coord, Error, Result};
+
+/// The greatest number of cuts. Edges can cross quadratically often.
+const CUTS_MAX: usize = 5_000_000;
+
+/// Paths whose edges meet only in their ends, apart from the rounding of crossings.
+pub(super) struct Noded {
+    /// The pieces of the edges, in the order of their paths. None has equal ends.
+    pub(super) pieces: Vec<Edge>,
+    /// The points where edges meet, other than as neighbours in a path.
+    pub(super) nodes: HashSet<Key>,
+}
+
+impl Noded {
+    pub(super) fn new(list: EdgeList) -> Result<Noded> {
+        let index = list.indexed();
+        let (mut cuts, mut nodes) = (Vec::<(usize, Coord)>::new(), HashSet::new());
+        let is_too_large = index.any_meeting(&mut |i, j, how| {
+            let points = match how {
+                Meeting::Touch(at) => [Some(at), None],
+                Meeting::Cross => [Some(crossing(index.edges[i].ends(), index.edges[j].ends())), None],
+                Meeting::Overlap(first, last) => [Some(first), Some(last)],
+            };
+            for at in points.into_iter().flatten() {
+                nodes.insert(key(at));
+                for edge in [i, j] {
+                    if !index.edges[edge].ends().iter().any(|end| end.equals_2d(at)) {
+                        reserve(2 * size_of::<Edge>());
+                        cuts.push((edge, at));
+                    }
+                }
+            }
+            cuts.len() > CUTS_MAX
+        });
+        if is_too_large {
+            return Err(Error::limit(format!("the edges of these geometries cross more than {CUTS_MAX} times")));
+        }
+        cuts.sort_by_key(|cut| cut.0);
+        let mut groups = cuts.chunk_by_mut(|a, b| a.0 == b.0).peekable();
+        let mut pieces = Vec::with_capacity(index.edges.len());
+        for (position, edge) in index.edges.iter().enumerate() {
+            checkpoint();
+            let own = groups.next_if(|group| group[0].0 == position).unwrap_or_default();
+            own.sort_by(|a, b| {
+                let (a, b) = (progress(edge, a.1), progress(edge, b.1));
+                a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
+            });
+            let mut from = edge.from;
+            for to in own.iter().map(|cut| cut.1).chain([edge.to]) {
+                if !to.equals_2d(from) {
+                    pieces.push(Edge { from, to, ..*edge });
+                    from = to;
+                }
+            }
+        }
+        Ok(Noded { pieces, nodes })
+    }
+
+    pub(super) fn is_node(&self, at: Coord) -> bool {
+        self.nodes.contains(&key(at))
+    }
+
+    /// Joins some of the pieces to lines that end at nodes.
+    pub(super) fn lines(&self, pieces: &mut dyn Iterator<Item = &Edge>) -> Vec<Vec<Coord>> {
+        let mut lines: Vec<Vec<Coord>> = Vec::new();
+        let mut previous: Option<&Edge> = None;
+        for piece in pieces {
+            checkpoint();
+            let continues = previous.is_some_and(|previous| self.continues(previous, piece));
+            match lines.last_mut() {
+                Some(line) if continues => line.push(piece.to),
+                _ => lines.push(vec![piece.from, piece.to]),
+            }
+            previous = Some(piece);
+        }
+        lines
+    }
+
+    /// Whether a piece follows another in its path, with no node between them.
+    pub(super) fn continues(&self, previous: &Edge, piece: &Edge) -> bool {
+        previous.path == piece.path && previous.to.equals_2d(piece.from) && !self.is_node(piece.from)
+    }
+
+    /// Returns each path with its cuts as vertices, and with its number. Rings are turned to have the interior on their left.
+    pub(super) fn paths(&self) -> impl Iterator<Item = (usize, Vec<Coord>)> {
+        self.pieces.chunk_by(|a, b| a.path == b.path).map(|pieces| {
+            let mut path = vec![pieces[0].from];
+            path.extend(pieces.iter().map(|piece| piece.to));
+            if pieces[0].winding < 0 {
+                path.reverse();
+            }
+            (pieces[0].path, path)
+        })
+    }
+}
+
+/// Returns a pair that grows along an edge, without any rounding.
+fn progress(edge: &Edge, at: Coord) -> (f64, f64) {
+    let (dx, dy) = (edge.to.x - edge.from.x, edge.to.y - edge.from.y);
+    let (x, y) = (at.x * dx.signum() + 0.0, at.y * dy.signum() + 0.0);
+    if dx.abs() >= dy.abs() { (x, y) } else { (y, x) }
+}

@@ -1,0 +1,157 @@
+//! The intersection matrix of the dimensionally extended nine-intersection model (DE-9IM).
+
+use std::collections::{HashMap, HashSet};
+use std::fmt;
+
+use sextant_resources::checkpoint;
+
+use super::arrangement::{Arrangement, Place};
+use super::fill::dissolve;
+use super::segment::{Key, key, side};
+use super::tree::Bounds;
+use super::{Location, Parts, Prepared};
+use crate::{Coord, Error, Kind, Result};
+
+/// Says which ends of lines belong to their boundary, by the number of ends in one point.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BoundaryRule {
+    /// The OGC's rule.
+    Odd,
+    Any,
+    Several,
+    One,
+}
+
+/// The dimension of the intersection of each two of interior, boundary and exterior, as `F`, `0`, `1` or `2`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Matrix([u8; 9]);
+
+impl Matrix {
+    /// Reads a matrix. Missing entries are `F`.
+    pub fn parse(text: &str) -> Result<Matrix> {
+        let mut entries = [b'F'; 9];
+        for (entry, symbol) in entries.iter_mut().zip(text.chars()) {
+            if !"FfTt*012".contains(symbol) {
+                return Err(Error::invalid(format!(
+                    "GEOSRelatePatternMatch: IllegalArgumentException: Unknown dimension symbol: {symbol}"
+                )));
+            }
+            *entry = (symbol as u8).to_ascii_uppercase();
+        }
+        Ok(Matrix(entries))
+    }
+
+    /// Compares the matrix with a pattern that a user wrote.
+    pub fn matches_pattern(self, pattern: &str) -> Result<bool> {
+        if pattern.len() != self.0.len() {
+            return Err(Error::invalid(format!(
+                "GEOSRelatePattern: IllegalArgumentException: Should be length 9, is [{pattern}] instead"
+            )));
+        }
+        Ok(self.matches(pattern))
+    }
+
+    pub(super) fn matches(self, pattern: &str) -> bool {
+        self.0.into_iter().zip(pattern.bytes()).all(|(entry, wanted)| match wanted {
+            b'*' => true,
+            b'T' => !matches!(entry, b'F' | b'*'),
+            _ => entry == wanted,
+        })
+    }
+
+    fn raise(&mut self, [one, other]: [Location; 2], dimension: u8) {
+        let entry = &mut self.0[one as usize * 3 + other as usize];
+        *entry = if *entry == b'F' { b'0' + dimension } else { (b'0' + dimension).max(*entry) };
+    }
+}
+
+impl fmt::Display for Matrix {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&String::from_utf8_lossy(&self.0))
+    }
+}
+
+/// One shape of a relation. A collection counts as the union of its members.
+struct Operand {
+    parts: Parts,
+    points: HashSet<Key>,
+    line_boundary: HashSet<Key>,
+}
+
+impl Operand {
+    fn new(prepared: &Prepared, rule: BoundaryRule) -> Result<Operand> {
+        let shape = &prepared.geometry().shape;
+        super::check_coordinates(shape)?;
+        let mut parts = Parts::of(shape);
+        if shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
+            parts.polygons = dissolve(parts.polygons, None)?;
+        }
+        let mut ends: HashMap<Key, usize> = HashMap::new();
+        for line in &parts.lines {
+            checkpoint();
+            if line.iter().all(|at| at.equals_2d(line[0])) {
+                parts.points.push(line[0]);
+            }
+            line.first().into_iter().chain(line.last()).for_each(|at| *ends.entry(key(*at)).or_default() += 1);
+        }
+        ends.retain(|_, count| match rule {
+            BoundaryRule::Odd => *count % 2 == 1,
+            BoundaryRule::Any => true,
+            BoundaryRule::Several => *count > 1,
+            BoundaryRule::One => *count == 1,
+        });
+        let points = parts.points.iter().map(|at| key(*at)).collect();
+        Ok(Operand { parts, points, line_boundary: ends.into_keys().collect() })
+    }
+
+    fn locate_vertex(&self, at: Coord, place: Place) -> Location {
+        match locate_link(place) {
+            Location::Interior if place.sides == [false; 2] && self.line_boundary.contains(&key(at)) => {
+                Location::Boundary
+            }
+            Location::Exterior if self.points.contains(&key(at)) => Location::Interior,
+            location => location,
+        }
+    }
+}
+
+fn locate_link(place: Place) -> Location {
+    match place {
+        Place { is_on_ring: true, .. } => Location::Boundary,
+        _ if place.is_covered() => Location::Interior,
+        _ => Location::Exterior,
+    }
+}
+
+fn place_of_point(prepared: &Prepared, at: Coord) -> Result<Place> {
+    let (index, location) = (prepared.index()?, prepared.locate_in_area(at));
+    let is_on_line = index.tree.any(&Bounds::between(at, at), &mut |edge| {
+        let edge = &index.edges[edge];
+        edge.winding == 0 && side(edge.from, edge.to, at) == 0
+    });
+    Ok(Place { is_on_line, is_on_ring: location == Location::Boundary, sides: [location == Location::Interior; 2] })
+}
+
+pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Matrix> {
+    let operands = [Operand::new(one, rule)?, Operand::new(other, rule)?];
+    let arrangement = Arrangement::new([&operands[0].parts, &operands[1].parts])?;
+    let mut matrix = Matrix(*b"FFFFFFFF2");
+    for link in &arrangement.links {
+        matrix.raise(link.places.map(locate_link), 1);
+        for side in 0..2 {
+            let locate = |place: Place| if place.sides[side] { Location::Interior } else { Location::Exterior };
+            matrix.raise(link.places.map(locate), 2);
+        }
+    }
+    let mut add_vertex = |at: Coord, places: [Place; 2]| {
+        matrix.raise([0, 1].map(|shape| operands[shape].locate_vertex(at, places[shape])), 0);
+    };
+    let is_special =
+        |at| arrangement.noded.is_node(at) || operands.iter().any(|one| one.line_boundary.contains(&key(at)));
+    arrangement.vertices(&is_special).into_values().for_each(|(at, places)| add_vertex(at, places));
+    for &at in operands.iter().flat_map(|operand| &operand.parts.points) {
+        add_vertex(at, [place_of_point(one, at)?, place_of_point(other, at)?]);
+    }
+    Ok(matrix)
+}

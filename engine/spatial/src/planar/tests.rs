@@ -1,0 +1,68 @@
+use super::*;
+use crate::formats::read_text;
+
+fn shape(text: &str) -> Geometry {
+    read_text(text).unwrap()
+}
+
+fn matrix(one: &str, other: &str) -> String {
+    relate(&Prepared::new(shape(one)), &Prepared::new(shape(other)), BoundaryRule::Odd).unwrap().to_string()
+}
+
+const SQUARE: &str = "POLYGON((0 0,2 0,2 2,0 2,0 0))";
+
+#[test]
+fn relates_touching_shapes() {
+    assert_eq!(matrix(SQUARE, "POLYGON((2 1,3 1,3 3,2 3,2 1))"), "FF2F11212");
+    assert_eq!(matrix(SQUARE, "LINESTRING(0 0,1 0,1 1)"), "102101FF2");
+    assert_eq!(matrix("LINESTRING(0 0,1 0,1 1,0 0)", "POINT(0 0)"), "0F1FFFFF2");
+}
+
+#[test]
+fn lines_through_one_point_agree_on_it() {
+    let lines = shape("MULTILINESTRING((0 0,1 1),(0 1,1 -1),(1 0,-1 1))");
+    assert_eq!(node_lines(&lines).unwrap().shape.into_members().len(), 6);
+}
+
+#[test]
+fn the_index_locates_points_as_a_scan_does() {
+    let ring = buffer(&shape("LINESTRING(0 0,9 0,9 9,0 9,0 0)"), 2.0, "quad_segs=20").unwrap();
+    let reused = Prepared::new(ring.clone());
+    for at in (0..225).map(|n| Coord::xy(f64::from(n % 15 - 3), f64::from(n / 15 - 3))) {
+        assert_eq!(reused.locate_in_area(at), Prepared::new(ring.clone()).locate_in_area(at));
+    }
+}
+
+#[test]
+fn an_intersection_keeps_a_shared_edge() {
+    let shared = intersection(&shape(SQUARE), &shape("POLYGON((2 1,3 1,3 3,2 3,2 1))")).unwrap();
+    assert_eq!(shared, shape("LINESTRING(2 1,2 2)"));
+}
+
+#[test]
+fn an_overlay_keeps_input_vertices_exactly() {
+    let wide = shape("POLYGON((1e-30 0.1,1e7 0.1,1e7 1e7,1e-30 0.1))");
+    let union = overlay(&wide, &shape("POLYGON((5 -1,6 -1,6 1,5 -1))"), Operation::Union, -1.0).unwrap();
+    assert!(vertices(&union.shape).contains(&Coord::xy(1e-30, 0.1)));
+}
+
+#[test]
+fn repairs_a_bow_tie() {
+    let bow_tie = shape("POLYGON((0 0,2 2,2 0,0 2,0 0))");
+    assert_eq!(find_defect(&bow_tie.shape, false).unwrap().map(|defect| defect.at), Some(Coord::xy(1.0, 1.0)));
+    let repaired = make_valid(&bow_tie).unwrap().shape;
+    assert_eq!((find_defect(&repaired, false), area(&repaired)), (Ok(None), 2.0));
+}
+
+#[test]
+fn a_negative_buffer_can_remove_everything() {
+    assert_eq!(area(&buffer(&shape(SQUARE), -0.5, "").unwrap().shape), 1.0);
+    assert!(buffer(&shape(SQUARE), -1.5, "").unwrap().shape.is_empty());
+}
+
+#[test]
+fn refuses_what_is_not_finite_or_too_large() {
+    assert!(buffer(&shape(SQUARE), f64::NAN, "").is_err());
+    assert!(buffer(&shape(SQUARE), 1.0, "quad_segs=2000000000").is_err());
+    assert!(intersection(&shape(SQUARE), &shape("LINESTRING(0 0,1e308 1)")).is_err());
+}
