@@ -35,6 +35,7 @@ mod journal;
 mod locks;
 mod migration;
 mod options;
+mod postgis;
 mod publication;
 mod roles;
 mod schema;

@@ -79,6 +79,7 @@ impl Migration<'_> {
         self.carry_unlogged_tables(&baseline.unlogged_tables, true).await?;
         self.source.note_stamps(&stamps).await?;
         self.hand_over_jobs().await?;
+        self.carry_reference_systems().await?;
         Ok(Carried {
             sequences: self.carry_sequences().await?,
             large_objects: stamps.count(),
@@ -98,6 +99,7 @@ impl Migration<'_> {
         }
         self.carry_sequences().await?;
         self.copy_jobs().await?;
+        self.carry_reference_systems().await?;
         let large_objects = self.carry_large_objects(None).await?;
         self.carry_unlogged_tables(&unlogged_tables, false).await?;
         Ok(Baseline { large_objects, unlogged_tables })

@@ -43,6 +43,7 @@ impl Migration<'_> {
         let scans = async {
             self.check_unvalidated_constraints(report).await?;
             self.check_unvalidated_domains(report).await?;
+            self.check_shapes(report).await?;
             self.check_encoding(report).await
         };
         match scans.await {
@@ -55,7 +56,7 @@ impl Migration<'_> {
     }
 
     /// Runs queries in the source. Returns whether they select any row, or the error that a row has caused.
-    async fn scan_source(&mut self, sql: &str) -> Result<std::result::Result<bool, String>> {
+    pub(crate) async fn scan_source(&mut self, sql: &str) -> Result<std::result::Result<bool, String>> {
         match self.source.query(sql).await {
             Ok(rows) => Ok(Ok(!rows.is_empty())),
             Err(MigrateError::Server { error: ClientError::Server(error), .. })

@@ -8,6 +8,7 @@ use crate::error::{Result, refused};
 use crate::journal::note_sql;
 use crate::migration::Migration;
 use crate::options::StartOptions;
+use crate::postgis::CARRIED_TABLES;
 use crate::server::{NAME, OF_EXTENSION, OF_USER, RELATIONS, Server};
 
 /// Selects the indexes that have a generated column in their key.
@@ -190,6 +191,7 @@ impl Migration<'_> {
         }
         let of_extensions = format!(
             "SELECT format('TABLE %I.%I', n.nspname, c.relname) FROM {RELATIONS} WHERE {OF_USER} AND c.relkind = 'r' AND {OF_EXTENSION}
+             AND c.oid NOT IN ({CARRIED_TABLES})
              AND c.oid NOT IN (SELECT objid FROM pg_depend d JOIN pg_extension x ON x.oid = d.refobjid WHERE x.extname = 'pg_cron') ORDER BY 1"
         );
         for table in self.source.column(&of_extensions).await? {
