@@ -8,7 +8,10 @@ const TABLE: &[&str] = &[
     "create extension ltree",
     "create extension cube",
     "create extension pg_trgm",
-    "create table d (id int primary key, n int, r int4range, p point, b box, a inet, l ltree, c cube, t text)",
+    "create extension postgis",
+    "create table d (id int primary key, n int, r int4range, p point, b box, a inet, l ltree, c cube, t text, g geometry, e geography)",
+    "create index on d using gist (g)",
+    "create index on d using gist (e)",
     "create index on d using gist (n, r)",
     "create index on d using gist (p)",
     "create index on d using spgist (b)",
@@ -26,20 +29,25 @@ fn upsert(first: usize, count: usize, salt: usize) -> String {
             case when x % 31 > 0 then point(x - 500, y - 500) end, box(point(x, y), point(x + y % 40, y + x % 40)),
             set_masklen(('10.' || x % 8 || '.' || y % 256 || '.1')::inet, 12 + x % 20),
             subpath((x % 5 || '.' || y % 7 || '.' || x % 11 || '.z')::ltree, 0, 1 + y % 4),
-            cube(array[x, y, x % 9], array[x + 20, y + 20, 9]), 'w' || x % 90 || ' item' || y
+            cube(array[x, y, x % 9], array[x + 20, y + 20, 9]), 'w' || x % 90 || ' item' || y,
+            case x % 29 when 0 then 'POLYGON EMPTY' when 1 then null when 2 then st_point(x, y)
+                else st_makeline(st_point(x + 0.1, y), st_point(x + y % 50, y + x % 50 + 0.1)) end,
+            st_makeline(st_point(x * 0.36, y * 0.17 - 85), st_point(x * 0.36 + y % 20, y * 0.17 - 85 + x % 3))
         from generate_series({first}, {first} + {count} - 1) id,
             lateral (select (id * 7919 + {salt}) % 1000 x, (id * 337 + {salt} * 3) % 997 y) s
-        order by id on conflict (id) do update set (n, r, p, b, a, l, c, t) =
-            (excluded.n, excluded.r, excluded.p, excluded.b, excluded.a, excluded.l, excluded.c, excluded.t)"
+        order by id on conflict (id) do update set (n, r, p, b, a, l, c, t, g, e) =
+            (excluded.n, excluded.r, excluded.p, excluded.b, excluded.a, excluded.l, excluded.c, excluded.t, excluded.g, excluded.e)"
     )
 }
 
 /// Compares a random condition and a random ordering with and without the index.
 async fn compare(c: &mut Client, rng: &mut Prng) {
-    let (x, y, kind) = (rng.roll(1000), rng.roll(1000), rng.roll(8));
+    let (x, y, kind) = (rng.roll(1000), rng.roll(1000), rng.roll(12));
     let mut any = |symbols: &[&'static str]| symbols[rng.roll(symbols.len())];
     let (range, area) =
         (format!("int4range({x}, {x} + 9)"), format!("box(point({x}, {y}), point({x} + 60, {y} + 60))"));
+    let (shape, place) =
+        (format!("st_makeenvelope({x}, {y}, {x} + 70, {y} + 70)"), format!("st_point({x} * 0.36, {y} * 0.18 - 90)::geography"));
     let condition = match kind {
         0 => format!("r {} {range}", any(&["&&", "@>", "<@", "=", "<<", ">>", "&<", "&>", "-|-"])),
         1 => format!("n {} {} and r @> {x}", any(&["=", "<", ">="]), y % 40),
@@ -54,6 +62,10 @@ async fn compare(c: &mut Client, rng: &mut Prng) {
         ),
         5 => format!("l {} '{}.{}'::ltree", any(&["<@", "@>", "=", "<"]), x % 5, y % 7),
         6 => format!("c {} cube(array[{x}, {y}, 0], array[{x} + 90, {y} + 90, 9])", any(&["&&", "<@", "@>"])),
+        7 => format!("g {} {shape}", any(&["&&", "~", "@", "~=", "<<", ">>", "&<", "&>", "<<|", "|>>", "&<|", "|&>"])),
+        8 => format!("st_{}({shape}, g)", any(&["intersects", "contains", "covers", "crosses", "touches"])),
+        9 => format!("st_dwithin(g, {shape}, {})", y % 30),
+        10 => format!("st_dwithin({place}, e, 600000)"),
         _ => format!("t {} 'w{} item{y}'", any(&["%", "like", "%>"]), x % 90),
     };
     let rows = |condition: &str| format!("select array_agg(id order by id) from d where {condition}");
@@ -62,10 +74,12 @@ async fn compare(c: &mut Client, rng: &mut Prng) {
     let scanned = c.sql(&rows(&format!("case when {condition} then true end"))).await;
     assert_eq!(c.sql(&rows(&condition)).await, scanned, "{condition}");
 
-    let distance = match kind % 4 {
+    let distance = match kind % 6 {
         0 => format!("p <-> point({x} - 500, {y} - 500)"),
         1 => format!("n <-> {}", x % 50),
         2 => format!("c {} cube(array[{x}, {y}, 3])", any(&["<->", "<#>", "<=>"])),
+        3 => format!("g <-> {shape}"),
+        4 => format!("e <-> {place}"),
         _ => format!("t <-> 'w{} item{y}'", x % 90),
     };
     let nearest =

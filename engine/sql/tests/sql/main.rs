@@ -59,6 +59,7 @@ mod purge;
 mod queries;
 mod searches;
 mod serializable;
+mod spatial;
 mod spill;
 mod swap_patience;
 mod templates;

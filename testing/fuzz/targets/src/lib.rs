@@ -11,6 +11,7 @@
 //! | [`sql`] | SQL statements and PL/pgSQL blocks |
 //! | [`xpath`] | XPath expressions and the XML documents that they read |
 //! | [`openpgp`] | the messages and options of `pgp_sym_decrypt` and `pgp_sym_encrypt` |
+//! | [`shapes`] | WKB, WKT and GeoJSON, and overlays |
 //! | [`web`] | OAUTHBEARER messages, and the bodies of HTTP requests |
 //! | `builtin` | calling a built-in SQL function |
 //! | [`input`] | reading numbers and choices from the input bytes |
@@ -26,6 +27,7 @@ pub mod metadata;
 pub mod openpgp;
 pub mod pgwire;
 pub mod redo;
+pub mod shapes;
 pub mod sql;
 pub mod tree;
 pub mod web;
@@ -60,4 +62,5 @@ pub const TARGETS: &[Target] = &[
     Target { name: "openpgp", run: openpgp::fuzz_messages, seeds: openpgp::seeds },
     Target { name: "bearer", run: web::fuzz_bearer, seeds: web::bearer_seeds },
     Target { name: "web_request", run: web::fuzz_web_request, seeds: web::web_request_seeds },
+    Target { name: "shapes", run: shapes::fuzz_shapes, seeds: shapes::seeds },
 ];

@@ -117,4 +117,5 @@ short! {
     openpgp: 10_000,
     bearer: 20_000,
     web_request: 20_000,
+    shapes: 20_000,
 }

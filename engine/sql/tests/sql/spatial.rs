@@ -1,0 +1,64 @@
+//! Tests what PostGIS cannot judge: the plans of spatial queries, the refusal of what is left out, and the limits on shapes.
+
+use super::*;
+
+async fn with_postgis() -> Client {
+    let mut c = open(&prepared_store()).await;
+    c.sql("create extension postgis").await;
+    c
+}
+
+#[tokio::test]
+async fn a_join_searches_the_larger_table_and_a_policy_comes_first() {
+    let mut c = with_postgis().await;
+    c.run(&[
+        "create table stops as select n, st_point(n % 100, n / 100) geom from generate_series(0, 4999) n",
+        "create table zones as select n, st_makeenvelope(n * 10, 0, n * 10 + 2.5, 2.5) geom from generate_series(0, 9) n",
+        "create index stops_geom on stops using gist (geom)",
+        "create index zones_geom on zones using gist (geom)",
+        "analyze",
+    ])
+    .await;
+    for tables in ["stops s, zones z", "zones z, stops s"] {
+        for condition in ["st_contains(z.geom, s.geom)", "st_dwithin(s.geom, z.geom, 0.1)"] {
+            let query = format!("select count(*) from {tables} where {condition}");
+            let plan = c.sql(&format!("explain {query}")).await;
+            assert!(plan.contains("stops_geom"), "{plan}");
+            assert_eq!(c.sql(&query).await, if condition.contains("contains") { "40" } else { "90" });
+        }
+    }
+    let plan = c.sql("explain select * from stops s, zones z where st_intersects(s.geom, z.geom) and s.n = 7").await;
+    assert!(plan.contains("zones_geom"), "{plan}");
+
+    // The error about the SRIDs would reveal the hidden row.
+    c.run(&[
+        "insert into stops values (-1, 'SRID=77;POINT(1 1)')",
+        "create role reader",
+        "grant select on stops to reader",
+        "alter table stops enable row level security",
+        "create policy visible on stops using (n::text not like '-%')",
+        "set role reader",
+    ])
+    .await;
+    assert_eq!(c.sql("select count(*) from stops where st_intersects(geom, 'POINT(1 1)')").await, "1");
+    assert_eq!(c.sql("select n from stops order by geom <-> 'POINT(1 1)' limit 1").await, "101");
+}
+
+#[tokio::test]
+async fn omissions_and_huge_shapes_are_refused() {
+    let mut c = with_postgis().await;
+    for (code, statement) in [
+        ("0A000", "select 'CIRCULARSTRING(0 0,1 1,2 0)'::geometry"),
+        ("0A000", "create table t (g geometry(PolyhedralSurfaceZ))"),
+        ("0A000", "select st_voronoipolygons('POINT(0 0)'::geometry)"),
+        ("0A000", "select st_clusterdbscan('POINT(0 0)'::geometry, 1, 1) over ()"),
+        ("0A000", "create extension postgis_raster"),
+        ("42883", "select st_misspelled('POINT(0 0)'::geometry)"),
+        ("54000", "select (repeat('GEOMETRYCOLLECTION(', 100000) || 'POINT(0 0)' || repeat(')', 100000))::geometry"),
+        ("54000", "select st_segmentize('LINESTRING(0 0,1e9 0)'::geometry, 1e-3)"),
+        ("54000", "select st_buffer('POINT(0 0)'::geometry, 1, 2000000000)"),
+        ("XX000", "select '0102000000FFFFFFFF'::geometry"),
+    ] {
+        assert_eq!(c.err(statement).await.sqlstate, code, "{statement}");
+    }
+}
