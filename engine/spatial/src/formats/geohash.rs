@@ -37,7 +37,7 @@ fn fitting_length(Envelope { low, high }: Envelope) -> usize {
         cell.halve(low.ordinates()[cell.axis] > cell.middle());
         bits += 1;
     }
-    (bits - bits % 2) / CHARACTER_BITS
+    bits / CHARACTER_BITS
 }
 
 /// Returns the hash of the centre of a shape's box, or `None` for an empty shape. Without a positive length, the hash covers the box.

@@ -21,8 +21,8 @@ pub struct Options<'o> {
     pub prefix: &'o str,
     /// The `srsName` of the outermost element.
     pub crs: Option<&'o str>,
-    /// The `id` of the shapes, or an empty one. It and the following options apply only to GML 3.
-    pub id: &'o str,
+    /// The `id` of the shapes. It and the following options apply only to GML 3.
+    pub id: Option<&'o str>,
     pub omits_dimension: bool,
     /// Whether a line is a `LineString` instead of a `Curve`.
     pub has_plain_lines: bool,
@@ -37,7 +37,7 @@ impl<'o> Options<'o> {
             decimals,
             prefix,
             crs: None,
-            id: "",
+            id: None,
             omits_dimension: false,
             has_plain_lines: false,
             has_latitude_first: false,
@@ -93,11 +93,8 @@ impl<'o> Writer<'o> {
     fn new(geometry: &Geometry, options: Options<'o>) -> Writer<'o> {
         let is_gml3 = options.language == Language::Gml3;
         let prefix = if options.prefix.is_empty() { String::new() } else { format!("{}:", options.prefix) };
-        let id = if is_gml3 && !options.id.is_empty() {
-            format!(r#" {prefix}id="{}""#, options.id)
-        } else {
-            String::new()
-        };
+        let id =
+            options.id.filter(|_| is_gml3).map_or_else(String::new, |id| format!(r#" {prefix}id="{id}""#));
         let dimension = match (options.omits_dimension, geometry.dimensions.has_z) {
             (true, _) => "",
             (_, true) => r#" srsDimension="3""#,

@@ -7,6 +7,8 @@ pub mod mvt;
 mod number;
 pub mod polyline;
 pub mod svg;
+#[cfg(test)]
+mod tests;
 pub mod twkb;
 mod varint;
 pub mod wkb;

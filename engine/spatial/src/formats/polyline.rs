@@ -63,5 +63,6 @@ pub fn read(text: &str, decimals: i32) -> Result<Geometry> {
         longitude = longitude.wrapping_add(difference(&mut bytes)?);
         line.push(Coord::xy(longitude as f64 / scale, latitude as f64 / scale));
     }
+    line.dedup();
     Ok(Geometry { srid: SRID, dimensions: Dimensions::XY, shape: Shape::LineString(line) })
 }

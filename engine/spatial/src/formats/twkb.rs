@@ -9,6 +9,12 @@ const HAS_MORE_DIMENSIONS: u8 = 8;
 const IS_EMPTY: u8 = 16;
 const DECIMALS_MAX: i32 = 7;
 
+/// Returns the decimals for X and Y that keep about a metre.
+#[must_use]
+pub fn default_decimals(srid: i32) -> i32 {
+    if crate::reference::is_geographic(srid) == Some(true) { 5 } else { 0 }
+}
+
 /// Returns a shape with the given decimals for X and Y, for Z and for M, and optionally with its size and box.
 pub fn write(geometry: &Geometry, decimals: [i32; 3], has_sizes: bool, has_boxes: bool) -> Result<Vec<u8>> {
     let ([xy, z, m], dimensions) = (decimals, geometry.dimensions);

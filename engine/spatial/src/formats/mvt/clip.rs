@@ -105,9 +105,15 @@ pub(super) fn polygons(mut polygons: Vec<Polygon>, window: Option<Envelope>) -> 
 
 /// Closes a ring, and replaces each run of vertices beyond one side of the window by its ends. That changes nothing in the window.
 fn shorten(ring: &mut Vec<Coord>, window: Envelope) {
+    ring.iter_mut().for_each(|at| *at = Coord::xy(at.x, at.y));
+    if ring.first() != ring.last() {
+        ring.extend_from_within(..1);
+    }
+    if ring.iter().all(|at| contains(window, *at)) {
+        return;
+    }
     let mut kept: Vec<Coord> = Vec::with_capacity(ring.len());
-    let closing = ring.first().filter(|first| ring.last().is_some_and(|last| !first.equals_2d(*last)));
-    for next in ring.iter().chain(closing).map(|at| Coord::xy(at.x, at.y)) {
+    for next in ring.iter().copied() {
         match kept.as_mut_slice() {
             [.., before, last]
                 if sides_passed(window, next)
@@ -120,7 +126,10 @@ fn shorten(ring: &mut Vec<Coord>, window: Envelope) {
             _ => kept.push(next),
         }
     }
-    *ring = kept;
+    // The overlay takes a ring's direction from its area, whose sign a shortcut can change.
+    if kept.len() < 4 || (planar::signed_area(&kept) > 0.0) == (planar::signed_area(ring) > 0.0) {
+        *ring = kept;
+    }
 }
 
 fn cross(a: Coord, b: Coord, c: Coord) -> f64 {

@@ -1,7 +1,5 @@
 //! Converts shapes to the integer coordinates of a tile.
 
-use std::collections::HashSet;
-
 use super::clip;
 use crate::{Coord, Dimensions, Envelope, Error, Geometry, Kind, Part, Result, Shape};
 
@@ -84,11 +82,16 @@ impl Grid {
             }
             lines.into_iter().map(Shape::LineString).collect()
         } else {
-            points.retain(|at| self.window.is_none_or(|window| clip::contains(window, *at)));
-            if points.len() > 1 {
-                let mut seen = HashSet::new();
-                points.retain(|at| seen.insert((at.x.to_bits(), at.y.to_bits())));
+            // As in PostGIS, points on the window's edge remain only if nothing is outside it.
+            if let Some(Envelope { low, high }) =
+                self.window.filter(|window| points.iter().any(|at| !clip::contains(*window, *at)))
+            {
+                dimensions = Dimensions::XY;
+                points.retain(|at| low.x < at.x && at.x < high.x && low.y < at.y && at.y < high.y);
+                points.iter_mut().for_each(|at| *at = Coord::xy(at.x, at.y));
             }
+            points.sort_by(|a, b| a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y)));
+            points.dedup_by(|a, b| a.equals_2d(*b));
             points.into_iter().map(|at| Shape::Point(Some(at))).collect()
         };
         let shape = if members.len() > 1 { Some(Shape::collect(members)) } else { members.pop() };

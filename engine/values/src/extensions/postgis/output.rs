@@ -148,7 +148,7 @@ fn as_gml(version: Option<i64>, a: &[Datum]) -> SqlResult<Datum> {
         a.get(3).and_then(Datum::as_str).unwrap_or("gml"),
     );
     options.crs = crs.as_deref();
-    options.id = a.get(4).and_then(Datum::as_str).unwrap_or_default();
+    options.id = a.get(4).and_then(Datum::as_str).filter(|id| !(id.is_empty() && value.is_geography()));
     options.omits_dimension = flags & GML_WITHOUT_DIMENSION != 0;
     options.has_plain_lines = flags & GML_PLAIN_LINES != 0;
     options.has_latitude_first = flags & GML_LATITUDE_FIRST != 0;
@@ -184,7 +184,8 @@ fn as_twkb(a: &[Datum]) -> SqlResult<Datum> {
     if a[0].is_null() {
         return Ok(Datum::Null);
     }
-    let decimals = [1, 2, 3].map(|index| int_or(a, index, 0));
+    let decimals =
+        [int_or(a, 1, twkb::default_decimals(spatial(&a[0])?.srid())), int_or(a, 2, 0), int_or(a, 3, 0)];
     Ok(bytea(&twkb::write(shape_of(&a[0])?, decimals, a[4].is_true(), a[5].is_true())?))
 }
 
