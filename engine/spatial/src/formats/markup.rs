@@ -63,7 +63,7 @@ pub fn write(geometry: &Geometry, options: Options<'_>) -> Result<Option<String>
 pub fn write_envelope(geometry: &Geometry, options: Options<'_>) -> String {
     let (writer, mut out) = (Writer::new(geometry, options), String::new());
     let (name, crs) = (if writer.is_gml3 { "Envelope" } else { "Box" }, writer.crs_attribute());
-    match outer_envelope(&geometry.shape) {
+    match reported_envelope(&geometry.shape) {
         None => writer.empty_element(name, &crs, &mut out),
         Some(Envelope { low, high }) if writer.is_gml3 => {
             writer.element(name, &(crs + writer.dimension), &mut out, &|out| {
@@ -76,6 +76,32 @@ pub fn write_envelope(geometry: &Geometry, options: Options<'_>) -> String {
         }
     }
     out
+}
+
+/// Returns the box that PostGIS stores with a shape, which is rounded outwards to single precision. One point or edge has an exact one.
+fn reported_envelope(shape: &Shape) -> Option<Envelope> {
+    let is_exact = match shape {
+        Shape::Point(_) => true,
+        Shape::MultiPoint(all) => all.len() == 1,
+        Shape::LineString(line) => line.len() <= 2,
+        Shape::MultiLineString(all) => matches!(all.as_slice(), [line] if line.len() <= 2),
+        _ => false,
+    };
+    let upwards = |value: f64| {
+        let nearest = value as f32;
+        f64::from(if f64::from(nearest) < value { nearest.next_up() } else { nearest })
+    };
+    let rounded = |at: Coord, sign: f64| {
+        let [x, y, z, m] = at.ordinates().map(|value| sign * upwards(sign * value));
+        Coord { x, y, z, m }
+    };
+    outer_envelope(shape).map(|exact| {
+        if is_exact {
+            exact
+        } else {
+            Envelope { low: rounded(exact.low, -1.0), high: rounded(exact.high, 1.0) }
+        }
+    })
 }
 
 struct Writer<'o> {

@@ -28,7 +28,7 @@ pub(super) fn contains(window: Envelope, at: Coord) -> bool {
     sides_passed(window, at) == 0
 }
 
-/// Returns the pieces of the lines in the window, without Z and M.
+/// Returns the pieces of the lines in the window.
 pub(super) fn lines(lines: &[Vec<Coord>], window: Envelope) -> Vec<Vec<Coord>> {
     let mut pieces: Vec<Vec<Coord>> = Vec::new();
     for line in lines {
@@ -44,7 +44,7 @@ pub(super) fn lines(lines: &[Vec<Coord>], window: Envelope) -> Vec<Vec<Coord>> {
             is_continued = inside.is_some() && contains(window, *to);
         }
     }
-    pieces.iter_mut().for_each(Vec::dedup);
+    pieces.iter_mut().for_each(|piece| piece.dedup_by(|a, b| a.equals_2d(*b)));
     pieces.retain(|piece| piece.len() > 1);
     pieces
 }
@@ -68,10 +68,9 @@ fn clip_edge(from: Coord, to: Coord, Envelope { low, high }: Envelope) -> Option
     let snapped = |(distance, length): (f64, f64)| {
         let ordinate =
             |start: f64, end: f64| (start + (end - start) * distance / length).round_ties_even() + 0.0;
-        Coord::xy(
-            ordinate(from.x, to.x).max(low.x).min(high.x),
-            ordinate(from.y, to.y).max(low.y).min(high.y),
-        )
+        let (x, y) =
+            (ordinate(from.x, to.x).max(low.x).min(high.x), ordinate(from.y, to.y).max(low.y).min(high.y));
+        Coord { x, y, ..if distance == length { to } else { from.towards(to, distance / length) } }
     };
     (value(enters) < value(leaves)).then(|| [snapped(enters), snapped(leaves)])
 }

@@ -68,16 +68,14 @@ impl Grid {
         if !vertices.all(|at| at.x.is_finite() && at.y.is_finite()) {
             return Err(Error::invalid("ST_AsMVTGeom: a coordinate is not finite in the tile"));
         }
-        let mut dimensions = geometry.dimensions;
+        let dimensions = if polygons.is_empty() { geometry.dimensions } else { Dimensions::XY };
         let mut members: Vec<Shape> = if !polygons.is_empty() {
-            dimensions = Dimensions::XY;
             clip::polygons(polygons, self.window)?.into_iter().map(Shape::Polygon).collect()
         } else if !lines.is_empty() {
             lines.retain(|line| line.len() > 1);
             if let Some(window) =
                 self.window.filter(|window| lines.iter().flatten().any(|at| !clip::contains(*window, *at)))
             {
-                dimensions = Dimensions::XY;
                 lines = clip::lines(&lines, window);
             }
             lines.into_iter().map(Shape::LineString).collect()
@@ -86,9 +84,7 @@ impl Grid {
             if let Some(Envelope { low, high }) =
                 self.window.filter(|window| points.iter().any(|at| !clip::contains(*window, *at)))
             {
-                dimensions = Dimensions::XY;
                 points.retain(|at| low.x < at.x && at.x < high.x && low.y < at.y && at.y < high.y);
-                points.iter_mut().for_each(|at| *at = Coord::xy(at.x, at.y));
             }
             points.sort_by(|a, b| a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y)));
             points.dedup_by(|a, b| a.equals_2d(*b));
