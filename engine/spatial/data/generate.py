@@ -98,7 +98,8 @@ def shifts_of(geodetic: c_void_p, factory: c_void_p, wgs84: c_void_p) -> list[Sh
         operation = create("proj_list_get", operations, index)
         pipeline = text("proj_as_proj_string", operation, 0, None)
         helmert = helmert_of(pipeline) if pipeline else None
-        if helmert is None or call(c_int, "proj_coordoperation_has_ballpark_transformation", operation):
+        is_guess = call(c_int, "proj_coordoperation_has_ballpark_transformation", operation)
+        if helmert is None or (is_guess and not any(helmert)):
             continue
         bounds, name = [c_double(bound) for bound in WORLD], c_char_p()
         call(c_int, "proj_get_area_of_use", operation, *map(byref, bounds), byref(name))

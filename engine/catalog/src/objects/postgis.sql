@@ -2,14 +2,11 @@
 
 -- Coordinate systems
 
-CREATE TABLE @extschema@.spatial_ref_sys (
-    srid integer PRIMARY KEY CHECK (srid > 0 AND srid <= 998999),
-    auth_name varchar(256),
-    auth_srid integer,
-    srtext varchar(2048),
-    proj4text varchar(2048)
-);
-INSERT INTO @extschema@.spatial_ref_sys SELECT * FROM @extschema@._postgis_reference_systems();
+-- A script cannot contain INSERT.
+CREATE TABLE @extschema@.spatial_ref_sys AS
+SELECT srid, auth_name::varchar(256), auth_srid, srtext::varchar(2048), proj4text::varchar(2048)
+FROM @extschema@._postgis_reference_systems();
+ALTER TABLE @extschema@.spatial_ref_sys ADD PRIMARY KEY (srid), ADD CHECK (srid > 0 AND srid <= 998999);
 
 -- Returns a definition that _st_transform reads, or NULL for an unknown SRID. The rows of built-in systems are only descriptions.
 CREATE FUNCTION @extschema@._postgis_srid_definition(wanted integer) RETURNS text STABLE STRICT PARALLEL SAFE LANGUAGE plpgsql AS $$
@@ -148,8 +145,9 @@ BEGIN
     RETURN result;
 END $$;
 
-CREATE FUNCTION @extschema@._postgis_geometry_column(schema_name text, table_name text, column_name text, OUT relation oid, OUT attribute smallint, OUT modifier integer)
-    STABLE STRICT LANGUAGE plpgsql AS $$
+CREATE FUNCTION @extschema@._postgis_geometry_column(
+    schema_name text, table_name text, column_name text, OUT relation oid, OUT attribute smallint, OUT modifier integer
+) STABLE STRICT LANGUAGE plpgsql AS $$
 BEGIN
     SELECT a.attrelid, a.attnum, a.atttypmod INTO relation, attribute, modifier FROM pg_catalog.pg_attribute a
     WHERE a.attrelid = pg_catalog.to_regclass(format('%I.%I', schema_name, table_name)) AND a.attname = column_name

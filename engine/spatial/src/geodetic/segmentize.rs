@@ -47,8 +47,8 @@ fn divide_shape(shape: &mut Shape, angle_max: f64) -> Result<()> {
 
 fn divide_path(path: &[Coord], angle_max: f64) -> Result<Vec<Coord>> {
     let mut divided = Vec::with_capacity(path.len());
-    for (index, ends) in path.windows(2).enumerate() {
-        if index == 0 || ends[0] != ends[1] || path.len() <= 2 {
+    for ends in path.windows(2) {
+        if ends[0] != ends[1] {
             let arc = Arc::new(Vector::of(ends[0]), Vector::of(ends[1]))?;
             divide_edge(
                 (ends[0], arc.start),
@@ -59,7 +59,9 @@ fn divide_path(path: &[Coord], angle_max: f64) -> Result<Vec<Coord>> {
         }
     }
     divided.extend(path.last());
-    Ok(divided)
+    // Repeated vertices are dropped, unless too few for a line or a ring would remain.
+    let is_closed = path.first() == path.last();
+    Ok(if is_closed && divided.len() < path.len().min(4) { path.to_vec() } else { divided })
 }
 
 /// Appends the start of each piece.

@@ -11,7 +11,10 @@ pub use registry::{Description, descriptions};
 pub use system::System;
 
 use self::registry::Entry;
-use crate::{Coord, Geometry, Result, guarded};
+use crate::{Coord, Error, Geometry, Result, guarded};
+
+/// The greatest relative difference between the radii of two ellipsoids of one planet.
+const SAME_BODY_TOLERANCE: f64 = 0.005;
 
 /// Returns the authority and the code of a built-in system.
 #[must_use]
@@ -42,6 +45,11 @@ pub fn transform(geometry: Geometry, to_srid: i32) -> Result<Option<Geometry>> {
 
 /// Transforms a geometry between two systems, and labels it with `srid`.
 pub fn convert(mut geometry: Geometry, source: &System, target: &System, srid: i32) -> Result<Geometry> {
+    if (source.datum.major_axis / target.datum.major_axis - 1.0).abs() > SAME_BODY_TOLERANCE {
+        return Err(Error::invalid(
+            "could not form projection: the coordinate systems belong to different celestial bodies",
+        ));
+    }
     let has_z = geometry.dimensions.has_z;
     guarded(geometry.shape.vertex_count(), || {
         let mut outcome = Ok(());
@@ -63,7 +71,10 @@ fn convert_vertex(at: Coord, source: &System, target: &System) -> Result<Coord> 
     let position = source.unproject((at.x, at.y, if at.z.is_finite() { at.z } else { 0.0 }))?;
     let (x, y, z) = match source.datum.convert(position, &target.datum) {
         None if source.is_degrees() && target.is_degrees() => (at.x, at.y, at.z),
-        shifted => target.project(shifted.unwrap_or(position))?,
+        None => target.project(position)?,
+        Some((x, y, height)) => {
+            target.project((x, y, if source.is_geocentric() { height } else { position.2 }))?
+        }
     };
     if !(x.is_finite() && y.is_finite()) {
         return Err(system::outside_domain());

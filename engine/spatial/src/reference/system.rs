@@ -11,8 +11,9 @@ use super::registry::Entry;
 use crate::{Error, Result};
 
 /// The parameters that `proj4rs` observes. It would ignore any other, so those are refused.
-const PROJECTION_PARAMETERS: &str = "proj R a b rf f es e ellps alpha approx axis azi czech gamma guam h h_0 hyperbolic k k_0 lat_0 lat_1 \
+const PROJECTION_PARAMETERS: &str = "proj R R_A a b rf f es e ellps alpha approx axis azi czech gamma guam h h_0 hyperbolic k k_0 lat_0 lat_1 \
                                      lat_2 lat_ts lon_0 lonc no_off no_rot no_uoff over pm south to_meter units x_0 y_0 zone";
+const ELLIPSOID_PARAMETERS: [&str; 8] = ["+ellps=", "+R=", "+a=", "+b=", "+rf=", "+f=", "+es=", "+e="];
 /// The names that `+datum` accepts, with their ellipsoids and their geographic systems.
 const NAMED_DATUMS: [(&str, &str, i32); 10] = [
     ("WGS84", "WGS84", 4326),
@@ -125,19 +126,22 @@ impl System {
         {
             projection.extend(["+ellps=", ellipsoid]);
         }
-        let library = std::panic::catch_unwind(|| Proj::from_proj_string(&projection))
-            .map_err(|_| unreadable(definition))?;
-        let library = library.map_err(|error| match error {
-            proj4rs::errors::Error::ProjectionNotFound => {
-                Error::unsupported(format_args!("the projection \"{name}\""))
-            }
-            _ => unreadable(definition),
-        })?;
+        // A projection with formulas only for the sphere replaces its ellipsoid, and the datum needs the original one.
+        let is_of_ellipsoid = |word: &&str| ELLIPSOID_PARAMETERS.iter().any(|key| word.starts_with(key));
+        let ellipsoid = projection.split(' ').filter(is_of_ellipsoid).collect::<Vec<_>>().join(" ");
+        let axes = compile(&format!("+proj=longlat {ellipsoid}"), name, definition)?.ellipse_parameters();
+        if name == "gnom" {
+            // This is such a projection in the PROJ from which the built-in systems come.
+            projection.insert_str(0, &format!("+R={} ", axes.0));
+        }
+        let library = compile(&projection, name, definition)?;
+        // A built-in system that projects a sphere and has a known datum takes its latitudes from WGS 84.
+        is_on_wgs84 |= axes.0 == axes.1 && known_shifts.as_ref().is_some_and(|shifts| !shifts.is_empty());
         let shifts = known_shifts
             .or_else(|| is_on_wgs84.then_some(Shift::NONE).or(towgs84).map(|shift| vec![shift]))
             .or_else(|| Entry::find(named_datum?.2).map(Entry::shifts))
             .unwrap_or_default();
-        let (major_axis, minor_axis) = if is_on_wgs84 { WGS84_AXES } else { library.ellipse_parameters() };
+        let (major_axis, minor_axis) = if is_on_wgs84 { WGS84_AXES } else { axes };
         let method = if library.is_latlong()
             && library.from_greenwich() == 0.0
             && library.is_normalized_axis()
@@ -204,6 +208,16 @@ impl System {
                 Ok(if library.is_latlong() { (wrapped(x) * scale, y * scale, z) } else { (x, y, z) })
             }
         }
+    }
+}
+
+fn compile(projection: &str, name: &str, definition: &str) -> Result<Proj> {
+    match std::panic::catch_unwind(|| Proj::from_proj_string(projection)) {
+        Ok(Ok(library)) => Ok(library),
+        Ok(Err(proj4rs::errors::Error::ProjectionNotFound)) => {
+            Err(Error::unsupported(format_args!("the projection \"{name}\"")))
+        }
+        _ => Err(unreadable(definition)),
     }
 }
 
