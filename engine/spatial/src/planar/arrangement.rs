@@ -36,11 +36,15 @@ impl Place {
 pub(super) struct Link {
     pub(super) edge: Edge,
     pub(super) places: [Place; 2],
+    /// For each shape, the sum of the windings of its rings here.
+    windings: [i64; 2],
 }
 
 pub(super) struct Arrangement {
     pub(super) noded: Noded,
     pub(super) links: Vec<Link>,
+    /// The number of the second shape's first path.
+    pub(super) second_start: usize,
 }
 
 impl Arrangement {
@@ -64,17 +68,18 @@ impl Arrangement {
                 links.len()
             };
             if position == links.len() {
-                links.push(Link { edge: *piece, places: Default::default() });
+                links.push(Link { edge: *piece, places: Default::default(), windings: [0; 2] });
             }
             let link = &mut links[position];
             let winding = if link.edge.from.equals_2d(piece.from) { piece.winding } else { -piece.winding };
-            link.places[usize::from(piece.path >= second_start)].add(Place {
-                is_on_line: winding == 0,
-                is_on_ring: winding != 0,
-                sides: [winding > 0, winding < 0],
-            });
+            let shape = usize::from(piece.path >= second_start);
+            link.windings[shape] += i64::from(winding);
+            let place = &mut link.places[shape];
+            place.is_on_line |= winding == 0;
+            place.is_on_ring |= winding != 0;
+            place.sides = [link.windings[shape] > 0, link.windings[shape] < 0];
         }
-        let mut arrangement = Arrangement { noded, links };
+        let mut arrangement = Arrangement { noded, links, second_start };
         for (shape, parts) in shapes.iter().enumerate().filter(|(_, parts)| !parts.polygons.is_empty()) {
             arrangement.locate_links(shape, &EdgeIndex::of_polygons(&parts.polygons));
         }
@@ -84,9 +89,15 @@ impl Arrangement {
     /// Finds out which of the links that are not on a shape's rings are within its polygons.
     fn locate_links(&mut self, shape: usize, area: &EdgeIndex) {
         let mut previous: Option<(Edge, bool)> = None;
-        for link in self.links.iter_mut().filter(|link| !link.places[shape].is_on_ring) {
+        for link in self.links.iter_mut().filter(|link| link.windings[shape] == 0) {
             checkpoint();
-            let edge = link.edge;
+            let (edge, place) = (link.edge, &mut link.places[shape]);
+            if place.is_on_ring {
+                // Either a gap has closed here, or a polygon has collapsed to a line.
+                let is_inside = area.surrounds(edge.from.towards(edge.to, 0.5));
+                *place = Place { is_on_line: !is_inside, is_on_ring: false, sides: [is_inside; 2] };
+                continue;
+            }
             let is_inside = match previous {
                 Some((before, is_inside)) if self.noded.continues(&before, &edge) => is_inside,
                 _ => {
@@ -95,7 +106,7 @@ impl Arrangement {
                     area.locate_in_area(end.unwrap_or(edge.from.towards(edge.to, 0.5))) != Location::Exterior
                 }
             };
-            link.places[shape].sides = [is_inside; 2];
+            place.sides = [is_inside; 2];
             previous = Some((edge, is_inside));
         }
     }

@@ -11,7 +11,8 @@ use sextant_resources::checkpoint;
 use super::fill::{Fill, combine, dissolve, oriented_rings};
 use super::overlay::polygonal;
 use super::segment::side;
-use super::{Operation, Parts, Rings, check_coordinate, check_coordinates, without_repeats};
+use super::tree::Bounds;
+use super::{Operation, Parts, Rings, check_coordinate, check_coordinates, signed_area, without_repeats};
 use crate::{Coord, Error, Geometry, Result, reserve_vertices};
 
 /// The number of segments in a run. The rectangles of one run may all cross each other.
@@ -57,8 +58,14 @@ fn leading_number(text: &str) -> f64 {
 
 impl Style {
     fn parse(radius: f64, options: &str) -> Result<Style> {
-        let mut style =
-            Style { radius, quarter_segments: 8.0, cap: Cap::Round, join: Join::Round, mitre_limit: 5.0, side: Side::Both };
+        let mut style = Style {
+            radius,
+            quarter_segments: 8.0,
+            cap: Cap::Round,
+            join: Join::Round,
+            mitre_limit: 5.0,
+            side: Side::Both,
+        };
         for option in options.split(' ').filter(|option| !option.is_empty()) {
             let (name, value) = option.split_once('=').unwrap_or((option, ""));
             let refused = |what: &str, word: &str, accepted: &str| {
@@ -69,11 +76,15 @@ impl Style {
                 ("endcap", "round") => style.cap = Cap::Round,
                 ("endcap", "flat" | "butt") => style.cap = Cap::Flat,
                 ("endcap", "square") => style.cap = Cap::Square,
-                ("endcap", _) => return refused("buffer end cap style", value, "'round', 'flat', 'butt' or 'square'"),
+                ("endcap", _) => {
+                    return refused("buffer end cap style", value, "'round', 'flat', 'butt' or 'square'");
+                }
                 ("join", "round") => style.join = Join::Round,
                 ("join", "mitre" | "miter") => style.join = Join::Mitre,
                 ("join", "bevel") => style.join = Join::Bevel,
-                ("join", _) => return refused("buffer end cap style", value, "'round', 'mitre', 'miter'  or 'bevel'"),
+                ("join", _) => {
+                    return refused("buffer end cap style", value, "'round', 'mitre', 'miter'  or 'bevel'");
+                }
                 ("mitre_limit" | "miter_limit", _) => style.mitre_limit = leading_number(value),
                 ("quad_segs", _) => style.quarter_segments = leading_number(value).trunc().max(1.0),
                 ("side", "both") => style.side = Side::Both,
@@ -138,7 +149,12 @@ impl Style {
     }
 
     /// Adds the outline on the left of a corner. At the end of a run it must end beside the next segment's start.
-    fn add_corner(&self, [before, corner, after]: [Coord; 3], ends_run: bool, ring: &mut Vec<Coord>) -> Result<()> {
+    fn add_corner(
+        &self,
+        [before, corner, after]: [Coord; 3],
+        ends_run: bool,
+        ring: &mut Vec<Coord>,
+    ) -> Result<()> {
         let (inward, outward) = (self.step(before, corner), self.step(corner, after));
         let (first, last) = (left_of(corner, inward), left_of(corner, outward));
         let unit = |step: Coord| (step.x / self.radius, step.y / self.radius);
@@ -180,26 +196,40 @@ impl Style {
     /// Adds the band on the left of a path that has at least two vertices and no repeated ones.
     fn add_band(&self, path: &[Coord], course: Course, bands: &mut Vec<Rings>) -> Result<()> {
         let segments = path.len() - 1;
+        // A whole cycle needs no way back to its start.
+        let is_cycle = course != Course::Open && segments <= RUN_SEGMENTS;
         for start in (0..segments).step_by(RUN_SEGMENTS) {
             let end = segments.min(start + RUN_SEGMENTS);
-            let mut ring = vec![left_of(path[start], self.step(path[start], path[start + 1]))];
+            let mut ring = Vec::new();
+            if !is_cycle {
+                ring.push(left_of(path[start], self.step(path[start], path[start + 1])));
+            }
             for corner in start + 1..=end {
-                let (before, at) = (path[corner - 1], path[corner]);
+                let [before, at, after] = [path[corner - 1], path[corner], path[corner % segments + 1]];
                 match course {
                     Course::ThereAndBack if corner == segments || corner * 2 == segments => {
                         self.add_cap(before, at, &mut ring)?;
                     }
                     Course::Open if corner == segments => ring.push(left_of(at, self.step(before, at))),
-                    _ => self.add_corner([before, at, path[corner % segments + 1]], corner == end, &mut ring)?,
+                    _ => {
+                        // With all of its corners cut short, a cycle could turn inside out.
+                        let ends_run = corner == end && (!is_cycle || side(before, at, after) > 0);
+                        self.add_corner([before, at, after], ends_run, &mut ring)?;
+                    }
                 }
             }
-            if course != Course::ThereAndBack || segments > RUN_SEGMENTS {
-                ring.extend(path[start..=end].iter().rev());
+            let mut way_back: Vec<Coord> = path[start..=end].iter().rev().copied().collect();
+            if !is_cycle {
+                ring.append(&mut way_back);
             }
-            ring.push(ring[0]);
+            ring.extend(ring.first().copied());
             ring.iter().try_for_each(|at| check_coordinate(*at))?;
-            let fill = Fill { rings: [&[ring], &[]], operation: Operation::Union, rule: FillRule::NonZero };
-            bands.extend(fill.polygons(None)?);
+            let fill = Fill {
+                rings: [&[ring, way_back], &[]],
+                operation: Operation::Union,
+                rule: FillRule::NonZero,
+            };
+            bands.extend(fill.polygons()?);
         }
         Ok(())
     }
@@ -213,7 +243,7 @@ impl Style {
             if self.side == Side::Right {
                 path.reverse();
             }
-            self.add_band(&path, if is_ring { Course::Closed } else { Course::Open }, bands)?;
+            self.add_band(&path, Course::Open, bands)?;
         } else if is_ring {
             self.add_band(&path, Course::Closed, bands)?;
             path.reverse();
@@ -247,7 +277,8 @@ fn moved(at: Coord, step: Coord, times: f64) -> Coord {
 pub fn buffer(input: &Geometry, radius: f64, options: &str) -> Result<Geometry> {
     let mut style = Style::parse(radius.abs(), options)?;
     check_coordinates(&input.shape)?;
-    check_coordinate(Coord::xy(radius, 0.0)).map_err(|_| Error::invalid("the radius of a buffer must be between -1e100 and 1e100"))?;
+    check_coordinate(Coord::xy(radius, 0.0))
+        .map_err(|_| Error::invalid("the radius of a buffer must be between -1e100 and 1e100"))?;
     let parts = Parts::of(&input.shape);
     let arcs = if radius == 0.0 { 0 } else { parts.points.len() + parts.lines.len() + parts.polygons.len() };
     reserve_vertices(arcs as f64 * 4.0 * style.quarter_segments)?;
@@ -267,7 +298,8 @@ pub fn buffer(input: &Geometry, radius: f64, options: &str) -> Result<Geometry> 
     let rings = oriented_rings(&parts.polygons);
     let mut area = Vec::new();
     if !rings.is_empty() {
-        area = Fill { rings: [&rings, &[]], operation: Operation::Union, rule: FillRule::Positive }.polygons(None)?;
+        area = Fill { rings: [&rings, &[]], operation: Operation::Union, rule: FillRule::Positive }
+            .polygons()?;
     }
     if signed > 0.0 {
         for mut ring in rings.iter().map(|ring| without_repeats(ring)) {
@@ -281,9 +313,22 @@ pub fn buffer(input: &Geometry, radius: f64, options: &str) -> Result<Geometry> 
     } else if signed < 0.0 && !area.is_empty() {
         let mut rims = Vec::new();
         oriented_rings(&area).iter().try_for_each(|ring| style.add_band(ring, Course::Closed, &mut rims))?;
-        area = combine([&area, &dissolve(rims, None)?], Operation::Difference, None)?;
+        area = combine([&area, &dissolve(rims)?], Operation::Difference)?;
     }
     let is_single = bands.is_empty() || bands.len() == 1 && area.is_empty();
     bands.append(&mut area);
-    Ok(input.with_flat_shape(polygonal(if is_single { bands } else { dissolve(bands, None)? })))
+    let mut polygons = if is_single { bands } else { dissolve(bands)? };
+    if radius != 0.0 {
+        polygons.retain(|rings| rings.first().is_some_and(|shell| !is_sliver(shell)));
+        polygons.iter_mut().for_each(|rings| rings.retain(|ring| !is_sliver(ring)));
+    }
+    Ok(input.with_flat_shape(polygonal(polygons)))
+}
+
+/// Whether a ring is no wider than rounding errors. Such gaps remain between bands whose shared edge was cut in only one of them.
+fn is_sliver(ring: &[Coord]) -> bool {
+    let Bounds { low, high } = Bounds::around(ring);
+    let magnitude = low.into_iter().chain(high).fold(0.0, |most: f64, ordinate| most.max(ordinate.abs()));
+    let length: f64 = ring.windows(2).map(|ends| ends[0].distance_2d(ends[1])).sum();
+    signed_area(ring).abs() <= length * magnitude * 16.0 * f64::EPSILON
 }

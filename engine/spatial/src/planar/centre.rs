@@ -40,7 +40,9 @@ fn centre_of_mass(shape: &Shape) -> Option<Coord> {
     });
     areas.centre(3.0).or_else(|| {
         shape.for_each_path(&mut |path| {
-            path.windows(2).for_each(|ends| lines.add(ends[0].x + ends[1].x, ends[0].y + ends[1].y, ends[0].distance_2d(ends[1])));
+            path.windows(2).for_each(|ends| {
+                lines.add(ends[0].x + ends[1].x, ends[0].y + ends[1].y, ends[0].distance_2d(ends[1]))
+            });
             path.iter().take(1).for_each(|at| points.add(at.x, at.y, 1.0));
         });
         lines.centre(2.0).or(points.centre(1.0))
@@ -67,7 +69,8 @@ fn widest_stretch(rings: &[Vec<Coord>]) -> (f64, Coord) {
         .collect();
     checkpoint_after(size_of_val(&crossings[..]));
     crossings.sort_by(f64::total_cmp);
-    let stretches = crossings.as_chunks().0.iter().map(|[from, to]| (to - from, Coord::xy((from + to) / 2.0, y)));
+    let stretches =
+        crossings.as_chunks().0.iter().map(|[from, to]| (to - from, Coord::xy((from + to) / 2.0, y)));
     stretches.fold((0.0, rings[0][0]), |best, next| if next.0 > best.0 { next } else { best })
 }
 

@@ -29,7 +29,9 @@ fn nearest_of_segments(one: [Coord; 2], other: [Coord; 2]) -> [Coord; 2] {
 }
 
 fn farthest_of_segments([a, b]: [Coord; 2], [c, d]: [Coord; 2]) -> [Coord; 2] {
-    [[a, d], [b, c], [b, d]].into_iter().fold([a, c], |best, next| if span(next) > span(best) { next } else { best })
+    [[a, d], [b, c], [b, d]]
+        .into_iter()
+        .fold([a, c], |best, next| if span(next) > span(best) { next } else { best })
 }
 
 /// Returns the chosen points of the two edges for which they cost least.
@@ -94,7 +96,8 @@ fn nearest_of_segments_3d(one: [Coord; 2], other: [Coord; 2]) -> [Coord; 2] {
         along(one, (mixed * their_gap - theirs * own_gap) / determinant),
         along(other, (own * their_gap - mixed * own_gap) / determinant),
     ];
-    let ends = one.map(|at| [at, project(other, at)]).into_iter().chain(other.map(|at| [project(one, at), at]));
+    let ends =
+        one.map(|at| [at, project(other, at)]).into_iter().chain(other.map(|at| [project(one, at), at]));
     ends.fold(inner, |best, next| if span_3d(next) < span_3d(best) { next } else { best })
 }
 
@@ -113,7 +116,9 @@ pub fn distance_3d(one: &Prepared, other: &Prepared) -> Result<Option<f64>> {
 fn densified(path: &[Coord], fraction: Option<f64>) -> Result<Vec<Coord>> {
     let parts = fraction.map_or(1.0, |fraction| (1.0 / fraction).round_ties_even());
     reserve_vertices(parts * path.len() as f64)?;
-    let steps = path.windows(2).flat_map(|ends| (0..parts as usize).map(|step| ends[0].towards(ends[1], step as f64 / parts)));
+    let steps = path
+        .windows(2)
+        .flat_map(|ends| (0..parts as usize).map(|step| ends[0].towards(ends[1], step as f64 / parts)));
     Ok(steps.chain(path.last().copied()).collect())
 }
 
@@ -156,7 +161,8 @@ pub fn frechet_distance(one: &Geometry, other: &Geometry, fraction: Option<f64>)
     }
     check_fraction("GEOSFrechetDistance", fraction)?;
     check_coordinates(&one.shape).and(check_coordinates(&other.shape))?;
-    let (one, other) = (densified(&vertices(&one.shape), fraction)?, densified(&vertices(&other.shape), fraction)?);
+    let (one, other) =
+        (densified(&vertices(&one.shape), fraction)?, densified(&vertices(&other.shape), fraction)?);
     let mut row = vec![f64::INFINITY; other.len()];
     for (number, own) in one.iter().enumerate() {
         checkpoint_after(other.len() * size_of::<Coord>());

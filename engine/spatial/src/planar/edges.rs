@@ -148,8 +148,17 @@ impl EdgeIndex {
         windings.location()
     }
 
+    /// Whether polygons cover both sides of a point in which their edges cancel each other.
+    pub(super) fn surrounds(&self, at: Coord) -> bool {
+        let mut windings = Windings::default();
+        self.for_each_on_ray(at, |edge| windings.add(edge.from, edge.to, edge.winding, at));
+        windings.count != 0
+    }
+
     pub(super) fn has_edge_at(&self, at: Coord) -> bool {
-        self.tree.any(&Bounds::between(at, at), &mut |edge| side(self.edges[edge].from, self.edges[edge].to, at) == 0)
+        self.tree.any(&Bounds::between(at, at), &mut |edge| {
+            side(self.edges[edge].from, self.edges[edge].to, at) == 0
+        })
     }
 
     /// Whether an edge meets one of the other index.
@@ -172,7 +181,8 @@ impl EdgeIndex {
                 let other = &self.edges[j];
                 let are_neighbours = || {
                     edge.path == other.path
-                        && (j == i + 1 || self.path_range(edge.path) == (i..j + 1) && other.to.equals_2d(edge.from))
+                        && (j == i + 1
+                            || self.path_range(edge.path) == (i..j + 1) && other.to.equals_2d(edge.from))
                 };
                 j > i
                     && match meeting(edge.ends(), other.ends()) {

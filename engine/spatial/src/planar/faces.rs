@@ -101,7 +101,8 @@ fn faces(paths: &[Vec<Coord>]) -> Vec<Rings> {
             windings.entry(near.path).or_default().add(near.from, near.to, 1, at);
             filling.extend((segment_key(near.from, near.to) == edge).then_some(near.path));
         });
-        windings.retain(|shell, windings| windings.location() == Location::Interior && !filling.contains(shell));
+        windings
+            .retain(|shell, windings| windings.location() == Location::Interior && !filling.contains(shell));
         if let Some(shell) = windings.into_keys().min_by(|a, b| areas[*a].total_cmp(&areas[*b])) {
             polygons[shell].push(hole);
         }
@@ -129,7 +130,7 @@ pub(super) fn enclosed_area(paths: &[Vec<Coord>]) -> Result<Vec<Rings>> {
         holes.extend(rings.iter().skip(1).filter(|_| is_kept).map(|hole| identity(hole)));
         is_kept
     });
-    dissolve(all, None)
+    dissolve(all)
 }
 
 fn paths_of(all: &[&Geometry]) -> Result<Vec<Vec<Coord>>> {
@@ -145,7 +146,10 @@ fn paths_of(all: &[&Geometry]) -> Result<Vec<Vec<Coord>>> {
 pub fn polygonize(all: &[&Geometry]) -> Result<Option<Geometry>> {
     common_srid("ST_Polygonize", all)?;
     let Some(model) = all.iter().find(|one| one.dimensions.has_z).or(all.first()) else { return Ok(None) };
-    Ok(Some(without_m(model, Shape::Collection(faces(&paths_of(all)?).into_iter().map(Shape::Polygon).collect()))))
+    Ok(Some(without_m(
+        model,
+        Shape::Collection(faces(&paths_of(all)?).into_iter().map(Shape::Polygon).collect()),
+    )))
 }
 
 /// Returns the area that a shape's lines enclose, in which inner rings are holes, or `None` if they enclose none.

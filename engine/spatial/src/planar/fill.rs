@@ -10,10 +10,11 @@ use i_overlay::i_float::int::point::IntPoint;
 
 use super::edges::{EdgeList, ring_winding};
 use super::noding::Noded;
+use super::snapping::{Grid, rounded};
 use super::tree::{Bounds, Tree};
 use super::validity::polygons_defect;
 use super::{Operation, Rings, check_coordinate, without_repeats};
-use crate::{Coord, Envelope, Result, guarded};
+use crate::{Coord, Envelope, Error, Result, guarded};
 
 /// The bits of the finest grid that the library can handle. Nearly every input vertex is on it.
 const FINE_BITS: i32 = 60;
@@ -22,33 +23,10 @@ const COARSE_BITS: i32 = 52;
 /// The number of polygons that a union merges in one step.
 const GROUP_POLYGONS: usize = 8;
 
-/// A square grid through the origin.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Grid {
-    cells_per_unit: f64,
-}
-
-impl Grid {
-    /// Returns the grid with this cell size, if the size is positive.
-    pub(super) fn of_size(size: f64) -> Option<Grid> {
-        Some(Grid { cells_per_unit: 1.0 / size }).filter(|grid| grid.cells_per_unit.is_normal() && size > 0.0)
-    }
-
-    fn with_bits(bits: i32, magnitude: f64) -> Grid {
-        let exponent = magnitude.max(1e-200).log2().floor() as i32 + 1;
-        Grid { cells_per_unit: 2.0_f64.powi(bits - exponent) }
-    }
-
-    /// Rounds halves upwards.
-    fn cell(self, ordinate: f64) -> f64 {
-        let scaled = ordinate * self.cells_per_unit;
-        if scaled - scaled.floor() >= 0.5 { scaled.ceil() + 0.0 } else { scaled.floor() }
-    }
-
-    pub(super) fn snap(self, at: Coord) -> Coord {
-        let snapped = |ordinate: f64| Some(self.cell(ordinate) / self.cells_per_unit).filter(|new| new.is_finite());
-        Coord { x: snapped(at.x).unwrap_or(at.x), y: snapped(at.y).unwrap_or(at.y), ..at }
-    }
+/// Returns the grid that has this many bits for coordinates up to a magnitude.
+fn grid_with_bits(bits: i32, magnitude: f64) -> Grid {
+    let exponent = magnitude.max(1e-200).log2().floor() as i32 + 1;
+    Grid { cells_per_unit: 2.0_f64.powi(bits - exponent) }
 }
 
 /// Two sets of closed rings, and what to make of them.
@@ -60,16 +38,12 @@ pub(super) struct Fill<'r> {
 
 impl Fill<'_> {
     /// Returns valid polygons with clockwise shells.
-    pub(super) fn polygons(&self, grid: Option<Grid>) -> Result<Vec<Rings>> {
+    pub(super) fn polygons(&self) -> Result<Vec<Rings>> {
         let magnitude = self.vertices().fold(0.0_f64, |most, at| most.max(at.x.abs()).max(at.y.abs()));
-        let coarse = Grid::with_bits(COARSE_BITS, magnitude);
-        if let Some(grid) = grid.filter(|grid| grid.cells_per_unit < coarse.cells_per_unit) {
-            return Ok(self.on_grid(grid, false)?.0);
-        }
         // Rounding a new vertex to floats can move it across an edge. Then the input must move instead, by its last bit.
-        match self.on_grid(Grid::with_bits(FINE_BITS, magnitude), true)? {
+        match self.on_grid(grid_with_bits(FINE_BITS, magnitude), true)? {
             (polygons, is_exact) if is_exact || polygons_defect(&polygons, false).is_none() => Ok(polygons),
-            _ => Ok(self.on_grid(coarse, false)?.0),
+            _ => Ok(self.on_grid(grid_with_bits(COARSE_BITS, magnitude), false)?.0),
         }
     }
 
@@ -79,7 +53,7 @@ impl Fill<'_> {
 
     /// Also returns whether all vertices of the result are input vertices that were on the grid already.
     fn on_grid(&self, grid: Grid, restores_input: bool) -> Result<(Vec<Rings>, bool)> {
-        let cell = |at: &Coord| (grid.cell(at.x) as i64, grid.cell(at.y) as i64);
+        let cell = |at: &Coord| [at.x, at.y].map(|ordinate| rounded(ordinate * grid.cells_per_unit) as i64);
         let count = self.vertices().count();
         let shapes = guarded(count, || {
             let options = IntOverlayOptions {
@@ -90,7 +64,8 @@ impl Fill<'_> {
             let mut overlay = Overlay::<i64>::new_custom(count, options, Solver::AUTO);
             for (rings, role) in self.rings.into_iter().zip([ShapeType::Subject, ShapeType::Clip]) {
                 for ring in rings {
-                    overlay.add_path_iter(ring.iter().skip(1).map(cell).map(|(x, y)| IntPoint::new(x, y)), role);
+                    overlay
+                        .add_path_iter(ring.iter().skip(1).map(cell).map(|[x, y]| IntPoint::new(x, y)), role);
                 }
             }
             let rule = match self.operation {
@@ -111,11 +86,14 @@ impl Fill<'_> {
             let mut ring = Vec::with_capacity(contour.len() + 1);
             for point in contour {
                 sextant_resources::checkpoint();
-                let own = Coord::xy(point.x as f64 / grid.cells_per_unit, point.y as f64 / grid.cells_per_unit);
-                let input = inputs.get(&(point.x, point.y));
+                let own =
+                    Coord::xy(point.x as f64 / grid.cells_per_unit, point.y as f64 / grid.cells_per_unit);
+                let input = inputs.get(&[point.x, point.y]);
                 is_exact &= input.is_some_and(|input| input.equals_2d(own));
                 height = input.map_or(height, |input| input.z);
-                ring.push(input.filter(|_| restores_input).map_or(Coord { z: height, ..own }, |input| **input));
+                ring.push(
+                    input.filter(|_| restores_input).map_or(Coord { z: height, ..own }, |input| **input),
+                );
             }
             ring.extend(ring.first().copied());
             without_repeats(&ring)
@@ -130,41 +108,48 @@ pub(super) fn oriented_rings(polygons: &[Rings]) -> Vec<Vec<Coord>> {
     let numbered = polygons.iter().flat_map(|rings| rings.iter().enumerate());
     numbered
         .map(|(number, ring)| {
-            if ring_winding(ring, number == 0) > 0 { ring.clone() } else { ring.iter().rev().copied().collect() }
+            if ring_winding(ring, number == 0) > 0 {
+                ring.clone()
+            } else {
+                ring.iter().rev().copied().collect()
+            }
         })
         .collect()
 }
 
 /// Overlays two sets of polygons. Those of one set may overlap.
-pub(super) fn combine(sets: [&[Rings]; 2], operation: Operation, grid: Option<Grid>) -> Result<Vec<Rings>> {
+pub(super) fn combine(sets: [&[Rings]; 2], operation: Operation) -> Result<Vec<Rings>> {
     let mut list = EdgeList::default();
     let [second_start, _] = sets.map(|polygons| {
         polygons.iter().for_each(|rings| list.add_polygon(rings));
         list.starts.len()
     });
-    let mut rings = [Vec::new(), Vec::new()];
-    for (path, ring) in Noded::new(list)?.paths() {
-        rings[usize::from(path >= second_start)].push(ring);
-    }
-    Fill { rings: [&rings[0], &rings[1]], operation, rule: FillRule::NonZero }.polygons(grid)
+    combine_noded(&Noded::new(list)?, second_start, operation)
+}
+
+/// The same for rings that are noded already. Those of the second set begin with the path `second_start`.
+pub(super) fn combine_noded(noded: &Noded, second_start: usize, operation: Operation) -> Result<Vec<Rings>> {
+    let rings = noded.rings(second_start);
+    Fill { rings: [&rings[0], &rings[1]], operation, rule: FillRule::NonZero }.polygons()
 }
 
 /// Returns the union of polygons. Near ones are merged first, so that the edges within the result vanish before they all cross.
-pub(super) fn dissolve(mut polygons: Vec<Rings>, grid: Option<Grid>) -> Result<Vec<Rings>> {
-    fn merged(polygons: &[Rings], grid: Option<Grid>) -> Result<Vec<Rings>> {
+pub(super) fn dissolve(mut polygons: Vec<Rings>) -> Result<Vec<Rings>> {
+    fn merged(polygons: &[Rings]) -> Result<Vec<Rings>> {
         if polygons.len() <= GROUP_POLYGONS {
-            return combine([polygons, &[]], Operation::Union, grid);
+            return combine([polygons, &[]], Operation::Union);
         }
         let mut quarters = Vec::new();
         for quarter in polygons.chunks(polygons.len().div_ceil(4)) {
-            quarters.extend(merged(quarter, None)?);
+            quarters.extend(merged(quarter)?);
         }
-        combine([&quarters, &[]], Operation::Union, grid)
+        combine([&quarters, &[]], Operation::Union)
     }
-    let shells = polygons.iter().map(|rings| rings.first().map_or(Bounds::EMPTY, |shell| Bounds::around(shell)));
+    let shells =
+        polygons.iter().map(|rings| rings.first().map_or(Bounds::EMPTY, |shell| Bounds::around(shell)));
     let ordered: Vec<Rings> =
         Tree::new(shells.collect()).order().map(|position| std::mem::take(&mut polygons[position])).collect();
-    merged(&ordered, grid)
+    merged(&ordered)
 }
 
 /// Returns the ring around a box, clockwise from its lower left corner.
@@ -179,11 +164,15 @@ pub fn clip_to_grid(polygons: &[Vec<Vec<Coord>>], bounds: Envelope) -> Result<Ve
     let (rings, frame) = (oriented_rings(polygons), [box_ring(bounds)]);
     let fill = Fill { rings: [&rings, &frame], operation: Operation::Intersection, rule: FillRule::NonZero };
     fill.vertices().try_for_each(|at| check_coordinate(*at))?;
-    let unit = Grid::of_size(1.0);
-    if fill.vertices().all(|at| at.x.abs().max(at.y.abs()) < 2.0_f64.powi(COARSE_BITS - 2)) {
-        return fill.polygons(unit);
+    let unit = Grid { cells_per_unit: 1.0 };
+    let is_far = |at: &Coord| at.x.abs().max(at.y.abs()) >= 2.0_f64.powi(COARSE_BITS);
+    if !fill.vertices().any(is_far) {
+        return Ok(fill.on_grid(unit, false)?.0);
     }
     // The input is too large for the grid, but its part within the box is not.
-    let clipped = oriented_rings(&fill.polygons(None)?);
-    Fill { rings: [&clipped, &frame], ..fill }.polygons(unit)
+    let clipped = oriented_rings(&fill.polygons()?);
+    if clipped.iter().chain(&frame).flatten().any(is_far) {
+        return Err(Error::limit("the bounds of a tile are too large"));
+    }
+    Ok(Fill { rings: [&clipped, &frame], ..fill }.on_grid(unit, false)?.0)
 }

@@ -75,7 +75,9 @@ pub fn oriented_envelope(input: &Geometry) -> Result<Geometry> {
     for edge in 0..hull.len() {
         checkpoint();
         opposite = opposite.max(edge + 1);
-        while opposite < edge + hull.len() && measure(edge, corner(opposite + 1)).1 >= measure(edge, corner(opposite)).1 {
+        while opposite < edge + hull.len()
+            && measure(edge, corner(opposite + 1)).1 >= measure(edge, corner(opposite)).1
+        {
             opposite += 1;
         }
         let width = measure(edge, corner(opposite)).1 / corner(edge).distance_2d(corner(edge + 1));
@@ -85,10 +87,12 @@ pub fn oriented_envelope(input: &Geometry) -> Result<Geometry> {
     }
     let (from, to) = (corner(narrowest.1), corner(narrowest.1 + 1));
     let (dx, dy) = (to.x - from.x, to.y - from.y);
-    let (least, most, width) = hull.iter().map(|at| measure(narrowest.1, *at)).fold(
-        (0.0_f64, 0.0_f64, 0.0_f64),
-        |(least, most, width), (along, across)| (least.min(along), most.max(along), width.max(across)),
-    );
+    let (least, most, width) = hull
+        .iter()
+        .map(|at| measure(narrowest.1, *at))
+        .fold((0.0_f64, 0.0_f64, 0.0_f64), |(least, most, width), (along, across)| {
+            (least.min(along), most.max(along), width.max(across))
+        });
     let square = dx * dx + dy * dy;
     let rectangle = [(least, width), (least, 0.0), (most, 0.0), (most, width)].map(|(along, across)| {
         Coord::xy(from.x + (along * dx + across * dy) / square, from.y + (along * dy - across * dx) / square)

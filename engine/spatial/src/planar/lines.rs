@@ -12,7 +12,8 @@ use crate::{Coord, Error, Geometry, Kind, Result, Shape};
 
 /// Joins lines wherever exactly two of them end, except at `stops`. `is_directed` joins only an end to a start.
 pub(super) fn merged(lines: &[Vec<Coord>], is_directed: bool, stops: &HashSet<Key>) -> Vec<Vec<Coord>> {
-    let lines: Vec<Vec<Coord>> = lines.iter().map(|line| without_repeats(line)).filter(|line| line.len() > 1).collect();
+    let lines: Vec<Vec<Coord>> =
+        lines.iter().map(|line| without_repeats(line)).filter(|line| line.len() > 1).collect();
     // The ends of line n have the numbers 2n and 2n + 1.
     let ends: Vec<Coord> = lines.iter().flat_map(|line| [line[0], line[line.len() - 1]]).collect();
     let mut ends_at: HashMap<Key, Vec<usize>> = HashMap::new();
@@ -58,9 +59,7 @@ pub fn merge_lines(input: &Geometry, is_directed: bool) -> Result<Geometry> {
         return Ok(input.clone());
     }
     check_coordinates(&input.shape)?;
-    let mut parts = Parts::of(&input.shape);
-    parts.lines.extend(parts.polygons.into_iter().flatten());
-    Ok(lineal(input, merged(&parts.lines, is_directed, &HashSet::new())))
+    Ok(lineal(input, merged(&Parts::of(&input.shape).lines, is_directed, &HashSet::new())))
 }
 
 /// Cuts paths where they meet, and keeps each stretch once.
@@ -80,7 +79,11 @@ pub fn node_lines(input: &Geometry) -> Result<Geometry> {
     }
     check_coordinates(&input.shape)?;
     let lines = Parts::of(&input.shape).lines;
-    let stops = lines.iter().flat_map(|line| line.first().into_iter().chain(line.last())).map(|at| key(*at)).collect();
+    let stops = lines
+        .iter()
+        .flat_map(|line| line.first().into_iter().chain(line.last()))
+        .map(|at| key(*at))
+        .collect();
     let pieces: Vec<_> = distinct_pieces(&lines)?.iter().map(|piece| piece.ends().to_vec()).collect();
     Ok(lineal(input, merged(&pieces, false, &stops)))
 }

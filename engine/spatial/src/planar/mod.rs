@@ -21,6 +21,7 @@ mod relate;
 mod repair;
 mod segment;
 mod simplify;
+mod snapping;
 mod subdivide;
 mod tree;
 mod validity;
@@ -138,7 +139,11 @@ impl Parts {
             .chain(self.lines.into_iter().map(Shape::LineString))
             .chain(self.points.into_iter().map(|at| Shape::Point(Some(at))))
             .collect();
-        if members.len() > 1 { Shape::collect(members) } else { members.pop().unwrap_or(Shape::empty(if_empty)) }
+        if members.len() > 1 {
+            Shape::collect(members)
+        } else {
+            members.pop().unwrap_or(Shape::empty(if_empty))
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Cuts edges where they meet.
 
+use std::cmp::Ordering;
 use std::collections::HashSet;
 
 use sextant_resources::{checkpoint, reserve};
@@ -41,7 +42,9 @@ impl Noded {
             cuts.len() > CUTS_MAX
         });
         if is_too_large {
-            return Err(Error::limit(format!("the edges of these geometries cross more than {CUTS_MAX} times")));
+            return Err(Error::limit(format!(
+                "the edges of these geometries cross more than {CUTS_MAX} times"
+            )));
         }
         cuts.sort_by_key(|cut| cut.0);
         let mut groups = cuts.chunk_by_mut(|a, b| a.0 == b.0).peekable();
@@ -49,10 +52,7 @@ impl Noded {
         for (position, edge) in index.edges.iter().enumerate() {
             checkpoint();
             let own = groups.next_if(|group| group[0].0 == position).unwrap_or_default();
-            own.sort_by(|a, b| {
-                let (a, b) = (progress(edge, a.1), progress(edge, b.1));
-                a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
-            });
+            own.sort_by(|a, b| progress(edge, a.1, b.1));
             let mut from = edge.from;
             for to in own.iter().map(|cut| cut.1).chain([edge.to]) {
                 if !to.equals_2d(from) {
@@ -89,22 +89,25 @@ impl Noded {
         previous.path == piece.path && previous.to.equals_2d(piece.from) && !self.is_node(piece.from)
     }
 
-    /// Returns each path with its cuts as vertices, and with its number. Rings are turned to have the interior on their left.
-    pub(super) fn paths(&self) -> impl Iterator<Item = (usize, Vec<Coord>)> {
-        self.pieces.chunk_by(|a, b| a.path == b.path).map(|pieces| {
-            let mut path = vec![pieces[0].from];
-            path.extend(pieces.iter().map(|piece| piece.to));
+    /// Returns the rings of two shapes with their cuts as vertices, turned to have the interior on their left.
+    pub(super) fn rings(&self, second_start: usize) -> [Vec<Vec<Coord>>; 2] {
+        let mut rings = [Vec::new(), Vec::new()];
+        for pieces in self.pieces.chunk_by(|a, b| a.path == b.path).filter(|pieces| pieces[0].winding != 0) {
+            let mut ring = vec![pieces[0].from];
+            ring.extend(pieces.iter().map(|piece| piece.to));
             if pieces[0].winding < 0 {
-                path.reverse();
+                ring.reverse();
             }
-            (pieces[0].path, path)
-        })
+            rings[usize::from(pieces[0].path >= second_start)].push(ring);
+        }
+        rings
     }
 }
 
-/// Returns a pair that grows along an edge, without any rounding.
-fn progress(edge: &Edge, at: Coord) -> (f64, f64) {
+/// Orders two points along an edge, without any rounding.
+pub(super) fn progress(edge: &Edge, a: Coord, b: Coord) -> Ordering {
     let (dx, dy) = (edge.to.x - edge.from.x, edge.to.y - edge.from.y);
-    let (x, y) = (at.x * dx.signum() + 0.0, at.y * dy.signum() + 0.0);
-    if dx.abs() >= dy.abs() { (x, y) } else { (y, x) }
+    let compare = |a: f64, b: f64, step: f64| (a * step.signum() + 0.0).total_cmp(&(b * step.signum() + 0.0));
+    let (x, y) = (compare(a.x, b.x, dx), compare(a.y, b.y, dy));
+    if dx.abs() >= dy.abs() { x.then(y) } else { y.then(x) }
 }

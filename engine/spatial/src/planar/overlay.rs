@@ -6,9 +6,10 @@ use sextant_resources::checkpoint;
 
 use super::arrangement::{Arrangement, Link};
 use super::edges::{EdgeIndex, EdgeList};
-use super::fill::{Grid, combine, dissolve};
+use super::fill::{combine, combine_noded, dissolve};
 use super::segment::{by_position, key};
-use super::{Location, Parts, check_coordinates, common_srid, dimension, vertices, without_m, without_repeats};
+use super::snapping::Grid;
+use super::{Location, Parts, check_coordinates, common_srid, dimension, vertices, without_m};
 use crate::{Coord, Dimensions, Geometry, Kind, Result, Shape};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,7 +62,7 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
     );
     for (parts, input) in [(&mut first, one), (&mut second, other)] {
         if input.shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
-            parts.polygons = dissolve(std::mem::take(&mut parts.polygons), None)?;
+            parts.polygons = dissolve(std::mem::take(&mut parts.polygons))?;
         }
     }
     let empty_dimension = match operation {
@@ -69,7 +70,19 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
         Operation::Difference => own,
         _ => own.max(theirs),
     };
-    let parts = overlay_parts([first, second], operation, Grid::of_size(grid_size))?;
+    let are_apart =
+        one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b));
+    let parts = match operation {
+        _ if !are_apart || grid_size > 0.0 => overlay_parts([first, second], operation, grid_size)?,
+        Operation::Intersection => Parts::default(),
+        Operation::Difference => overlay_parts([first, Parts::default()], operation, grid_size)?,
+        Operation::Union | Operation::SymmetricDifference => {
+            first.points.extend(second.points);
+            first.lines.extend(second.lines);
+            first.polygons.extend(second.polygons);
+            first
+        }
+    };
     Ok(Geometry { srid, dimensions, shape: parts.into_shape(Kind::ALL[usize::from(empty_dimension)]) })
 }
 
@@ -103,45 +116,53 @@ pub fn union_all(all: &[&Geometry], grid_size: f64) -> Result<Option<Geometry>> 
 }
 
 fn union_of(all: &[&Geometry], grid_size: f64) -> Result<Geometry> {
-    let (mut parts, mut greatest, grid) = (Parts::default(), 0, Grid::of_size(grid_size));
+    let (mut parts, mut greatest) = (Parts::default(), 0);
     for one in all {
         checkpoint();
         check_coordinates(&one.shape)?;
         greatest = greatest.max(dimension(&one.shape).unwrap_or(0));
         parts.add(&one.shape);
     }
-    if parts.polygons.len() > 1 || grid.is_some() {
-        parts.polygons = dissolve(parts.polygons, grid)?;
+    if parts.polygons.len() > 1 {
+        parts.polygons = dissolve(parts.polygons)?;
     }
-    if !(parts.points.is_empty() && parts.lines.is_empty()) {
-        parts = overlay_parts([parts, Parts::default()], Operation::Union, grid)?;
+    if grid_size > 0.0 || !(parts.points.is_empty() && parts.lines.is_empty()) {
+        parts = overlay_parts([parts, Parts::default()], Operation::Union, grid_size)?;
     }
     let mut shape = parts.into_shape(Kind::ALL[usize::from(greatest)]);
     shape.for_each_vertex_mut(&mut |at| at.m = 0.0);
     let has_z = all.iter().any(|one| one.dimensions.has_z);
-    Ok(Geometry { srid: all.first().map_or(0, |one| one.srid), dimensions: Dimensions { has_z, has_m: false }, shape })
+    Ok(Geometry {
+        srid: all.first().map_or(0, |one| one.srid),
+        dimensions: Dimensions { has_z, has_m: false },
+        shape,
+    })
 }
 
 /// The polygons of one shape must not overlap.
-pub(super) fn overlay_parts(mut shapes: [Parts; 2], operation: Operation, grid: Option<Grid>) -> Result<Parts> {
+pub(super) fn overlay_parts(mut shapes: [Parts; 2], operation: Operation, grid_size: f64) -> Result<Parts> {
+    let grid = Grid::new(grid_size, &mut shapes);
     if let Some(grid) = grid {
-        shapes.iter_mut().flat_map(|parts| &mut parts.points).for_each(|at| *at = grid.snap(*at));
+        grid.snap(&mut shapes)?;
     }
     let [one, other] = &shapes;
     let mut result = Parts::default();
-    let has_area = [!one.polygons.is_empty(), !other.polygons.is_empty()];
-    if has_area == [true; 2] || operation.keeps(has_area) {
-        result.polygons = combine([&one.polygons, &other.polygons], operation, grid)?;
-    }
-    if operation == Operation::Intersection || !(one.lines.is_empty() && other.lines.is_empty()) {
-        add_lines_and_contacts(&Arrangement::new([one, other])?, operation, &mut result);
-    }
-    if let Some(grid) = grid {
-        snap_lines(&mut result, grid);
+    if operation == Operation::Intersection
+        || grid.is_some()
+        || !(one.lines.is_empty() && other.lines.is_empty())
+    {
+        let arrangement = Arrangement::new([one, other])?;
+        if arrangement.links.iter().any(|link| is_in_area(link, operation)) {
+            result.polygons = combine_noded(&arrangement.noded, arrangement.second_start, operation)?;
+        }
+        add_lines_and_contacts(&arrangement, operation, &mut result);
+    } else if !(one.polygons.is_empty() && other.polygons.is_empty()) {
+        result.polygons = combine([&one.polygons, &other.polygons], operation)?;
     }
     if !(one.points.is_empty() && other.points.is_empty()) {
         let covers = [Cover::new(one), Cover::new(other)];
-        let points = shapes.each_ref().map(|parts| parts.points.iter().map(|at| key(*at)).collect::<HashSet<_>>());
+        let points =
+            shapes.each_ref().map(|parts| parts.points.iter().map(|at| key(*at)).collect::<HashSet<_>>());
         let higher = Cover::new(&result);
         result.points.extend(one.points.iter().chain(&other.points).filter(|&&at| {
             operation.keeps([0, 1].map(|shape| points[shape].contains(&key(at)) || covers[shape].has(at)))
@@ -150,38 +171,33 @@ pub(super) fn overlay_parts(mut shapes: [Parts; 2], operation: Operation, grid: 
     }
     result.points.sort_by(by_position);
     result.points.dedup_by(|next, kept| next.equals_2d(*kept));
+    if let Some(grid) = grid {
+        grid.restore(&mut result);
+    }
     Ok(result)
+}
+
+fn is_in_area(link: &Link, operation: Operation) -> bool {
+    (0..2).any(|side| operation.keeps(link.places.map(|place| place.sides[side])))
 }
 
 /// Adds the lines of the result, and the points in which the shapes' edges merely meet.
 fn add_lines_and_contacts(arrangement: &Arrangement, operation: Operation, result: &mut Parts) {
-    let is_in_area = |link: &Link| (0..2).any(|side| operation.keeps(link.places.map(|place| place.sides[side])));
     let is_kept = |link: &Link| {
         operation.keeps(link.places.map(|place| place.is_covered()))
             && (operation == Operation::Intersection || link.places.iter().any(|place| place.is_on_line))
     };
-    let kept = arrangement.links.iter().filter(|link| is_kept(link) && !is_in_area(link));
+    let kept = arrangement.links.iter().filter(|link| is_kept(link) && !is_in_area(link, operation));
     result.lines = arrangement.noded.lines(&mut kept.map(|link| &link.edge));
     if operation == Operation::Intersection {
         let mut nodes = arrangement.vertices(&|at| arrangement.noded.is_node(at));
         for at in arrangement.links.iter().filter(|link| is_kept(link)).flat_map(|link| link.edge.ends()) {
             nodes.remove(&key(at));
         }
-        let contacts = nodes.into_values().filter(|(_, places)| places.iter().all(|place| place.is_covered()));
+        let contacts =
+            nodes.into_values().filter(|(_, places)| places.iter().all(|place| place.is_covered()));
         result.points.extend(contacts.map(|(at, _)| at));
     }
-}
-
-/// Rounds lines and points to a grid, and drops the stretches that then collapse or coincide.
-fn snap_lines(parts: &mut Parts, grid: Grid) {
-    let snapped = |path: &[Coord]| without_repeats(&path.iter().map(|at| grid.snap(*at)).collect::<Vec<_>>());
-    parts.points = snapped(&parts.points);
-    let mut seen = HashSet::new();
-    parts.lines = parts.lines.iter().map(|line| snapped(line)).collect();
-    parts.lines.retain(|line| {
-        let keys: Vec<_> = line.iter().map(|at| key(*at)).collect();
-        line.len() > 1 && seen.insert(keys.iter().rev().copied().collect::<Vec<_>>().min(keys))
-    });
 }
 
 /// The points on a shape's lines and polygons.

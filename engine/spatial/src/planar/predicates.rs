@@ -31,7 +31,10 @@ impl Predicate {
     /// Whether the predicate can only hold if the first shape's box contains the second's.
     #[must_use]
     pub fn needs_containment(self) -> bool {
-        matches!(self, Predicate::Contains | Predicate::ContainsProperly | Predicate::Covers | Predicate::Equals)
+        matches!(
+            self,
+            Predicate::Contains | Predicate::ContainsProperly | Predicate::Covers | Predicate::Equals
+        )
     }
 
     pub fn holds(self, one: &Prepared, other: &Prepared) -> Result<bool> {
@@ -45,7 +48,9 @@ impl Predicate {
             if one.geometry().shape == other.geometry().shape {
                 return Ok(true);
             }
-        } else if self.needs_containment() && matches!(one.geometry().shape.kind(), Kind::Polygon | Kind::MultiPolygon) {
+        } else if self.needs_containment()
+            && matches!(one.geometry().shape.kind(), Kind::Polygon | Kind::MultiPolygon)
+        {
             if find_start(other, |at| one.locate_in_area(at) == Location::Exterior).is_some() {
                 return Ok(false);
             }
@@ -66,7 +71,9 @@ impl Predicate {
             Predicate::Crosses if own < theirs => matrix.matches("T*T******"),
             Predicate::Crosses if own > theirs => matrix.matches("T*****T**"),
             Predicate::Crosses => own == 1 && matrix.matches("0********"),
-            Predicate::Overlaps => own == theirs && matrix.matches(if own == 1 { "1*T***T**" } else { "T*T***T**" }),
+            Predicate::Overlaps => {
+                own == theirs && matrix.matches(if own == 1 { "1*T***T**" } else { "T*T***T**" })
+            }
         })
     }
 }
@@ -89,5 +96,7 @@ pub(super) fn start_within(inner: &Prepared, outer: &Prepared) -> Option<Coord> 
 }
 
 fn intersects(one: &Prepared, other: &Prepared) -> Result<bool> {
-    Ok(start_within(other, one).is_some() || start_within(one, other).is_some() || one.index()?.meets(other.index()?))
+    Ok(start_within(other, one).is_some()
+        || start_within(one, other).is_some()
+        || one.index()?.meets(other.index()?))
 }

@@ -85,7 +85,7 @@ impl Operand {
         super::check_coordinates(shape)?;
         let mut parts = Parts::of(shape);
         if shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
-            parts.polygons = dissolve(parts.polygons, None)?;
+            parts.polygons = dissolve(parts.polygons)?;
         }
         let mut ends: HashMap<Key, usize> = HashMap::new();
         for line in &parts.lines {
@@ -93,7 +93,10 @@ impl Operand {
             if line.iter().all(|at| at.equals_2d(line[0])) {
                 parts.points.push(line[0]);
             }
-            line.first().into_iter().chain(line.last()).for_each(|at| *ends.entry(key(*at)).or_default() += 1);
+            line.first()
+                .into_iter()
+                .chain(line.last())
+                .for_each(|at| *ends.entry(key(*at)).or_default() += 1);
         }
         ends.retain(|_, count| match rule {
             BoundaryRule::Odd => *count % 2 == 1,
@@ -130,7 +133,11 @@ fn place_of_point(prepared: &Prepared, at: Coord) -> Result<Place> {
         let edge = &index.edges[edge];
         edge.winding == 0 && side(edge.from, edge.to, at) == 0
     });
-    Ok(Place { is_on_line, is_on_ring: location == Location::Boundary, sides: [location == Location::Interior; 2] })
+    Ok(Place {
+        is_on_line,
+        is_on_ring: location == Location::Boundary,
+        sides: [location == Location::Interior; 2],
+    })
 }
 
 pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Matrix> {
@@ -140,7 +147,8 @@ pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Ma
     for link in &arrangement.links {
         matrix.raise(link.places.map(locate_link), 1);
         for side in 0..2 {
-            let locate = |place: Place| if place.sides[side] { Location::Interior } else { Location::Exterior };
+            let locate =
+                |place: Place| if place.sides[side] { Location::Interior } else { Location::Exterior };
             matrix.raise(link.places.map(locate), 2);
         }
     }

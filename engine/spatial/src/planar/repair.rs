@@ -25,7 +25,8 @@ fn repaired(shape: &Shape) -> Result<Shape> {
     let Parts { lines, polygons, .. } = Parts::of(shape);
     let mut members = Vec::new();
     if polygons.is_empty() {
-        let (points, lines): (Vec<_>, Vec<_>) = lines.into_iter().partition(|line| without_repeats(line).len() < 2);
+        let (points, lines): (Vec<_>, Vec<_>) =
+            lines.into_iter().partition(|line| without_repeats(line).len() < 2);
         members.push(Parts { points: points.iter().map(|line| line[0]).collect(), ..Parts::default() });
         members.push(Parts { lines, ..Parts::default() });
     } else {
@@ -34,7 +35,8 @@ fn repaired(shape: &Shape) -> Result<Shape> {
         members.push(Parts { lines, ..Parts::default() });
         members.push(Parts { points, ..Parts::default() });
     }
-    let mut members: Vec<Shape> = members.into_iter().map(|parts| parts.into_shape(Kind::Collection)).collect();
+    let mut members: Vec<Shape> =
+        members.into_iter().map(|parts| parts.into_shape(Kind::Collection)).collect();
     members.retain(|member| !member.is_empty());
     if members.len() > 1 {
         return Ok(Shape::Collection(members));
@@ -62,9 +64,9 @@ fn rebuilt(polygons: Vec<Rings>) -> Result<Parts> {
         if pieces.len() == before {
             break;
         }
-        parts.polygons = combine([&parts.polygons, &layer], Operation::SymmetricDifference, None)?;
+        parts.polygons = combine([&parts.polygons, &layer], Operation::SymmetricDifference)?;
     }
-    parts.lines = merged(&pieces, false, &HashSet::new());
+    parts.lines = pieces;
     Ok(parts)
 }
 

@@ -69,7 +69,10 @@ pub(super) fn meeting([a, b]: [Coord; 2], [c, d]: [Coord; 2]) -> Option<Meeting>
         .filter(|(end, side, from, to)| *side == 0 && is_in_box(*from, *to, *end))
         .map(|(end, ..)| end);
     let first = ends.next()?;
-    Some(ends.find(|end| !end.equals_2d(first)).map_or(Meeting::Touch(first), |last| Meeting::Overlap(first, last)))
+    Some(
+        ends.find(|end| !end.equals_2d(first))
+            .map_or(Meeting::Touch(first), |last| Meeting::Overlap(first, last)),
+    )
 }
 
 /// A number with twice the precision of a float, as an unevaluated sum.

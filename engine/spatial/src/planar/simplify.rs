@@ -29,12 +29,16 @@ impl Network {
         let (shortcut, section) = ([self.vertices[first], self.vertices[last]], &self.vertices[first..=last]);
         // A current segment is within the tolerance of the original ones that it stands for.
         let Bounds { low, high } = Bounds::between(shortcut[0], shortcut[1]);
-        let near = Bounds { low: low.map(|low| low - self.tolerance), high: high.map(|high| high + self.tolerance) };
+        let near =
+            Bounds { low: low.map(|low| low - self.tolerance), high: high.map(|high| high + self.tolerance) };
         let is_blocked = self.segments.any(&near, &mut |segment| {
             let owner = self.owners[segment];
-            let Some(end) = self.next[owner].filter(|_| !(first..last).contains(&owner)) else { return false };
+            let Some(end) = self.next[owner].filter(|_| !(first..last).contains(&owner)) else {
+                return false;
+            };
             let other = [self.vertices[owner], self.vertices[end]];
-            let is_shared = |at: Coord| [shortcut, other].iter().all(|ends| ends.iter().any(|end| end.equals_2d(at)));
+            let is_shared =
+                |at: Coord| [shortcut, other].iter().all(|ends| ends.iter().any(|end| end.equals_2d(at)));
             match meeting(shortcut, other) {
                 None => false,
                 Some(Meeting::Touch(at)) => !is_shared(at),
@@ -62,8 +66,11 @@ impl Network {
         while let Some((first, last, depth)) = pending.pop() {
             checkpoint_after((last - first) * size_of::<Coord>());
             let (from, to) = (self.vertices[first], self.vertices[last]);
-            let distances = (first + 1..last).map(|at| (distance_to_segment(from, to, self.vertices[at]), at));
-            if let Some((distance, farthest)) = distances.reduce(|best, next| if next.0 > best.0 { next } else { best }) {
+            let distances =
+                (first + 1..last).map(|at| (distance_to_segment(from, to, self.vertices[at]), at));
+            if let Some((distance, farthest)) =
+                distances.reduce(|best, next| if next.0 > best.0 { next } else { best })
+            {
                 // Each level of the division keeps at least one vertex.
                 let keeps_enough = kept.len() >= least || depth + 1 >= least;
                 if !(keeps_enough && distance <= self.tolerance && self.allows_shortcut(first, last)) {
@@ -107,17 +114,20 @@ pub fn simplify_preserving_topology(input: &Geometry, tolerance: f64) -> Result<
         return Err(Error::invalid("GEOSSimplify: IllegalArgumentException: Tolerance must be non-negative"));
     }
     check_coordinates(&input.shape)?;
-    let (mut shape, mut vertices, mut next, mut witnesses) = (input.shape.clone(), Vec::new(), Vec::new(), Vec::new());
+    let (mut shape, mut vertices, mut next, mut witnesses) =
+        (input.shape.clone(), Vec::new(), Vec::new(), Vec::new());
     for_each_path_mut(&mut shape, &mut |path, _| {
         witnesses.push(vertices.len() + usize::from(path.len() > 1));
         next.extend((vertices.len() + 1..vertices.len() + path.len()).map(Some).chain([None]));
         vertices.extend_from_slice(path);
     });
     let between = |from: usize, to: usize| Bounds::between(vertices[from], vertices[to]);
-    let segments = Tree::new(next.iter().enumerate().map(|(from, to)| between(from, to.unwrap_or(from))).collect());
+    let segments =
+        Tree::new(next.iter().enumerate().map(|(from, to)| between(from, to.unwrap_or(from))).collect());
     let witness_tree = Tree::new(witnesses.iter().map(|at| between(*at, *at)).collect());
     let owners = (0..vertices.len()).collect();
-    let (mut network, mut start) = (Network { vertices, next, owners, segments, witnesses, witness_tree, tolerance }, 0);
+    let (mut network, mut start) =
+        (Network { vertices, next, owners, segments, witnesses, witness_tree, tolerance }, 0);
     for_each_path_mut(&mut shape, &mut |path, least| {
         let end = start + path.len();
         *path = network.simplify(start, end - 1, least);

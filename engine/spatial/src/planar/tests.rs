@@ -49,7 +49,10 @@ fn an_overlay_keeps_input_vertices_exactly() {
 #[test]
 fn repairs_a_bow_tie() {
     let bow_tie = shape("POLYGON((0 0,2 2,2 0,0 2,0 0))");
-    assert_eq!(find_defect(&bow_tie.shape, false).unwrap().map(|defect| defect.at), Some(Coord::xy(1.0, 1.0)));
+    assert_eq!(
+        find_defect(&bow_tie.shape, false).unwrap().map(|defect| defect.at),
+        Some(Coord::xy(1.0, 1.0))
+    );
     let repaired = make_valid(&bow_tie).unwrap().shape;
     assert_eq!((find_defect(&repaired, false), area(&repaired)), (Ok(None), 2.0));
 }

@@ -42,13 +42,14 @@ impl Bounds {
     }
 
     pub(super) fn least_distance(&self, other: &Bounds) -> f64 {
-        let [dx, dy] =
-            [0, 1].map(|axis| (self.low[axis] - other.high[axis]).max(other.low[axis] - self.high[axis]).max(0.0));
+        let [dx, dy] = [0, 1]
+            .map(|axis| (self.low[axis] - other.high[axis]).max(other.low[axis] - self.high[axis]).max(0.0));
         (dx * dx + dy * dy).sqrt()
     }
 
     pub(super) fn greatest_distance(&self, other: &Bounds) -> f64 {
-        let [dx, dy] = [0, 1].map(|axis| (self.high[axis] - other.low[axis]).max(other.high[axis] - self.low[axis]));
+        let [dx, dy] =
+            [0, 1].map(|axis| (self.high[axis] - other.low[axis]).max(other.high[axis] - self.low[axis]));
         (dx * dx + dy * dy).sqrt()
     }
 }
@@ -134,7 +135,9 @@ impl Tree {
         }
         if node.second == 0 {
             checkpoint();
-            return self.items[node.items.clone()].iter().any(|item| item.0.intersects(bounds) && test(item.1));
+            return self.items[node.items.clone()]
+                .iter()
+                .any(|item| item.0.intersects(bounds) && test(item.1));
         }
         self.any_below(position + 1, bounds, test) || self.any_below(node.second, bounds, test)
     }

@@ -68,7 +68,9 @@ pub(super) fn polygons_defect(polygons: &[Rings], allows_inverted_rings: bool) -
     }
     let area = Area { index: EdgeIndex::of_polygons(polygons), shells };
     let mut touches = Touches::default();
-    area.crossing_defect(allows_inverted_rings, &mut touches).or_else(|| area.nesting_defect()).or(touches.cut)
+    area.crossing_defect(allows_inverted_rings, &mut touches)
+        .or_else(|| area.nesting_defect())
+        .or(touches.cut)
 }
 
 /// The rings of a polygon or multi-polygon.
@@ -141,7 +143,9 @@ impl Area {
                     if one.path == other.path && is_left != (one.winding > 0) {
                         touches.cut = touches.cut.or(defect(DISCONNECTED, at));
                     } else if self.shells[one.path] == self.shells[other.path] {
-                        [one.path, other.path].into_iter().for_each(|ring| touches.add(self.shells[ring], ring, at));
+                        [one.path, other.path]
+                            .into_iter()
+                            .for_each(|ring| touches.add(self.shells[ring], ring, at));
                     }
                     defect(SELF_INTERSECTION, at).filter(|_| is_left != is_left_of_corner(corner, after))
                 }
@@ -180,7 +184,8 @@ impl Area {
         for (ring, &shell) in self.shells.iter().enumerate().filter(|_| self.shells.len() > 1) {
             let (around, at) = (self.rings_around(ring), self.index.edges[self.index.starts[ring]].from);
             if ring == shell {
-                let depth: i64 = around.iter().map(|other| if self.shells[*other] == *other { 1 } else { -1 }).sum();
+                let depth: i64 =
+                    around.iter().map(|other| if self.shells[*other] == *other { 1 } else { -1 }).sum();
                 let is_nested = depth > 0 && !around.iter().any(|other| self.shells[*other] == shell);
                 nested_shell = nested_shell.or(defect("Nested shells", at).filter(|_| is_nested));
             } else if !around.contains(&shell) {
@@ -213,7 +218,10 @@ fn are_simple(lines: &[Vec<Coord>]) -> bool {
         let range = index.path_range(index.edges[position].path);
         let (start, end) = (index.edges[range.start].from, index.edges[range.end - 1].to);
         !start.equals_2d(end)
-            && (position == range.start && at.equals_2d(start) || position + 1 == range.end && at.equals_2d(end))
+            && (position == range.start && at.equals_2d(start)
+                || position + 1 == range.end && at.equals_2d(end))
     };
-    !index.any_meeting(&mut |i, j, how| !matches!(how, Meeting::Touch(at) if is_open_end(i, at) && is_open_end(j, at)))
+    !index.any_meeting(
+        &mut |i, j, how| !matches!(how, Meeting::Touch(at) if is_open_end(i, at) && is_open_end(j, at)),
+    )
 }

@@ -31,7 +31,9 @@ fn holds(predicate: Predicate, one: &Spatial, other: &Spatial) -> SqlResult<bool
     }
     Ok(match (point_of(one), point_of(other)) {
         (Some(_), Some(_)) => predicate == Predicate::Intersects || predicate.needs_containment(),
-        (None, Some(at)) if is_polygonal(one) => predicate.holds_for_point(one.prepared()?.locate_in_area(at)),
+        (None, Some(at)) if is_polygonal(one) => {
+            predicate.holds_for_point(one.prepared()?.locate_in_area(at))
+        }
         (Some(at), None) if is_polygonal(other) && !predicate.needs_containment() => {
             predicate.holds_for_point(other.prepared()?.locate_in_area(at))
         }
@@ -151,7 +153,12 @@ fn frechet_distance(a: &[Datum]) -> SqlResult<Datum> {
 type PointSearch = fn(&Prepared, &Prepared) -> sextant_spatial::Result<Option<[Coord; 2]>>;
 
 /// Returns a shape that is made of one point of each argument.
-fn between(function: &str, a: &[Datum], search: PointSearch, make: fn([Coord; 2]) -> Shape) -> SqlResult<Datum> {
+fn between(
+    function: &str,
+    a: &[Datum],
+    search: PointSearch,
+    make: fn([Coord; 2]) -> Shape,
+) -> SqlResult<Datum> {
     let (one, other) = prepared_pair(function, a)?;
     optional_geometry(search(one, other)?.map(|points| one.geometry().with_flat_shape(make(points))))
 }
@@ -163,8 +170,12 @@ fn line(ends: [Coord; 2]) -> Shape {
 /// Returns arguments that must be points with one SRID. `if_empty` is the message for an empty one.
 fn points(a: &[Datum], if_empty: &str) -> SqlResult<Vec<Coord>> {
     let point = |datum| match spatial(datum)? {
-        value if value.kind() != Kind::Point => Err(Error::invalid("Argument must be POINT geometries").into()),
-        value if value.srid() != spatial(&a[0])?.srid() => Err(Error::invalid("Operation on mixed SRID geometries").into()),
+        value if value.kind() != Kind::Point => {
+            Err(Error::invalid("Argument must be POINT geometries").into())
+        }
+        value if value.srid() != spatial(&a[0])?.srid() => {
+            Err(Error::invalid("Operation on mixed SRID geometries").into())
+        }
         value => point_of(value).ok_or_else(|| Error::invalid(if_empty).into()),
     };
     a.iter().map(point).collect()
@@ -195,7 +206,9 @@ fn angle_of_lines(a: &[Datum]) -> SqlResult<Datum> {
         Shape::LineString(line) => Some([*line.first()?, *line.last()?]),
         _ => None,
     };
-    let Some((one, other)) = ends(shape_of(&a[0])?).zip(ends(shape_of(&a[1])?)) else { return Ok(Datum::Null) };
+    let Some((one, other)) = ends(shape_of(&a[0])?).zip(ends(shape_of(&a[1])?)) else {
+        return Ok(Datum::Null);
+    };
     pair("ST_Angle", a)?;
     Ok(nullable_float(angle_between(one, other)))
 }
@@ -220,11 +233,14 @@ fn defect(a: &[Datum]) -> SqlResult<Option<Defect>> {
 /// Prints a number as C's `%.15g` does.
 fn significant_digits(value: f64) -> String {
     let scientific = format!("{value:.14e}");
-    let Some((digits, Ok(exponent))) = scientific.split_once('e').map(|(digits, rest)| (digits, rest.parse::<i32>())) else {
+    let Some((digits, Ok(exponent))) =
+        scientific.split_once('e').map(|(digits, rest)| (digits, rest.parse::<i32>()))
+    else {
         return scientific.to_ascii_lowercase();
     };
     let trimmed = |number: &str| {
-        if number.contains('.') { number.trim_end_matches('0').trim_end_matches('.') } else { number }.to_owned()
+        if number.contains('.') { number.trim_end_matches('0').trim_end_matches('.') } else { number }
+            .to_owned()
     };
     match exponent {
         -4..15 => trimmed(&format!("{value:.*}", (14 - exponent) as usize)),

@@ -43,13 +43,20 @@ fn quarter_segments(count: &Datum) -> String {
 fn make_valid(input: &Datum, options: &str) -> SqlResult<Datum> {
     for option in options.split_whitespace() {
         let Some((name, value)) = option.split_once('=') else {
-            return Err(Error::invalid("Option string entry '".to_owned() + option + "' lacks separator '='").into());
+            return Err(Error::invalid(
+                "Option string entry '".to_owned() + option + "' lacks separator '='",
+            )
+            .into());
         };
-        let refused = |accepted: &str| Error::invalid(format!("Unsupported value for '{name}', '{value}'. Use {accepted}"));
+        let refused = |accepted: &str| {
+            Error::invalid(format!("Unsupported value for '{name}', '{value}'. Use {accepted}"))
+        };
         match (name.to_ascii_lowercase().as_str(), value.to_ascii_lowercase().as_str()) {
             // The method `linework` always keeps what has collapsed.
             ("method", "linework") | ("keepcollapsed", "true" | "false") => {}
-            ("method", "structure") => return Err(Error::unsupported("ST_MakeValid with method=structure").into()),
+            ("method", "structure") => {
+                return Err(Error::unsupported("ST_MakeValid with method=structure").into());
+            }
             ("method", _) => return Err(refused("'linework' or 'structure'.").into()),
             ("keepcollapsed", _) => return Err(refused("'true' or 'false'").into()),
             _ => return Err(Error::unsupported(format_args!("the option \"{name}\" of ST_MakeValid")).into()),
@@ -59,7 +66,8 @@ fn make_valid(input: &Datum, options: &str) -> SqlResult<Datum> {
 }
 
 fn subdivide(a: &[Datum]) -> SqlResult<Rows> {
-    let (vertices_max, grid_size) = (a.get(1).map_or(SUBDIVISION_VERTICES, int), a.get(2).map_or(NO_GRID, float));
+    let (vertices_max, grid_size) =
+        (a.get(1).map_or(SUBDIVISION_VERTICES, int), a.get(2).map_or(NO_GRID, float));
     let pieces = planar::subdivide(shape_of(&a[0])?, vertices_max, grid_size)?;
     Ok(Box::new(pieces.into_iter().map(|piece| Ok(vec![geometry(piece)?]))))
 }
