@@ -12,7 +12,7 @@ const BOX_DECIMALS_MAX: i32 = 300;
 /// Returns a geometry object, with the members `crs` and `bbox` if they are asked for. M is left out.
 pub fn write(geometry: &Geometry, decimals: i32, crs: Option<&str>, has_box: bool) -> Result<String> {
     let (shape, writer) = (&geometry.shape, Writer { decimals, width: spatial_ordinates(geometry) });
-    if shape.nesting() > 1 {
+    if shape.nesting() > 1 && !shape.is_empty() {
         return Err(Error::invalid("GeoJson: geometry not supported."));
     }
     let mut members = crs.map_or_else(String::new, |name| {
