@@ -75,7 +75,7 @@ impl Extension {
 
     /// Whether a role that is not a superuser may install the extension.
     pub fn is_trusted(&self) -> bool {
-        !matches!(self.name, "pg_stat_statements" | "postgres_fdw")
+        !matches!(self.name, "pg_stat_statements" | "postgis" | "postgres_fdw")
     }
 
     /// Whether ALTER EXTENSION can move the extension to another schema.

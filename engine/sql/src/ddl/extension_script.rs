@@ -16,7 +16,12 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let Some(script) = extension.script() else { return Ok(()) };
         let (before, caller) = (self.view(), self.ctx.role());
-        let schema = quote_if_needed(before.namespace_name(namespace).unwrap_or_default());
+        let schema = before.namespace_name(namespace).unwrap_or_default();
+        // Such a script may have the name inside strings.
+        if !extension.is_relocatable() && !script.has_own_schema {
+            super::package::script::check_name(schema, &format!("extension \"{}\" schema", extension.name))?;
+        }
+        let schema = quote_if_needed(schema);
         let role = if script.has_own_schema || before.is_superuser(caller) {
             caller
         } else {

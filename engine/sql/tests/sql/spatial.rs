@@ -45,6 +45,16 @@ async fn a_join_searches_the_larger_table_and_a_policy_comes_first() {
 }
 
 #[tokio::test]
+async fn a_schema_name_cannot_become_part_of_the_script() {
+    let mut c = open(&prepared_store()).await;
+    c.sql(r#"create schema "a$$b""#).await;
+    assert_eq!(c.err(r#"create extension postgis schema "a$$b""#).await.sqlstate, "22P02");
+    c.run(&[r#"create schema "Geo data""#, r#"create extension postgis schema "Geo data""#]).await;
+    let moved = r#"select "Geo data".st_srid("Geo data".st_transform('SRID=4326;POINT(1 1)', 3857))"#;
+    assert_eq!(c.sql(moved).await, "3857");
+}
+
+#[tokio::test]
 async fn omissions_and_huge_shapes_are_refused() {
     let mut c = with_postgis().await;
     for (code, statement) in [

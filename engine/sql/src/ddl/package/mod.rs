@@ -6,7 +6,7 @@
 //! | `members` | ALTER EXTENSION ... ADD, DROP and SET SCHEMA |
 
 mod members;
-mod script;
+pub(super) mod script;
 
 pub(crate) use script::check_default_scripts;
 use sextant_catalog::{

@@ -19,7 +19,7 @@ use crate::prepare::{execute, prepare};
 
 /// Fails unless `name` stays text wherever a placeholder stands. Quoting does not protect it in a string or a comment, nor from a
 /// later replacement. `what` describes the name.
-fn check_name(name: &str, what: &str) -> SqlResult<()> {
+pub(in crate::ddl) fn check_name(name: &str, what: &str) -> SqlResult<()> {
     let has_any = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
     let (kind, refused) = if name.contains(['"', '$', '\'', '\\']) {
         ("character", r#"any of ""$'\""#)
