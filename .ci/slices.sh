@@ -163,7 +163,8 @@ done
 for suite in isolation plpgsql contrib; do
     slice "postgres-suites-$suite" release .ci/postgres-suites "$sextant" "$suite"
 done
-for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine activerecord pgadmin {programs,regression}{15,18}; do
+for tool in pgloader duckdb migra check_postgres pgtap pg_partman redmine activerecord pgadmin geodjango geoalchemy gis_programs \
+    {programs,regression}{15,18}; do
     slice "tools-$tool" release .ci/tools "$sextant" "$tool"
 done
 for clients in logins web-clients read-routing; do

@@ -47,6 +47,15 @@ install_python() {
     python -m pip install --quiet --disable-pip-version-check --no-compile "$@"
 }
 
+# unpack_python_source PACKAGE VERSION: unpacks a source distribution, and prints its folder.
+unpack_python_source() {
+    if [ ! -d "$folder/$1-$2" ]; then
+        python -m pip download --quiet --disable-pip-version-check --no-deps --no-binary "$1" --dest "$data" "$1==$2" >&2
+        tar -xf "$data/$1-$2.tar.gz" -C "$folder"
+    fi
+    echo "$folder/$1-$2"
+}
+
 # Makes the files of an installed extension available to CREATE EXTENSION.
 add_extension() {
     [ -z "$program" ] || "$program" extension add "/usr/share/postgresql/15/extension/$1.control" \
@@ -85,7 +94,8 @@ data=$(mktemp -d)
 [ "$(id -u)" -ne 0 ] || chown postgres "$data"
 trap stop_servers EXIT
 if [ -n "$program" ]; then
-    "$program" dev --detach --data "$data/sextant" --base-port "$PGPORT" > /dev/null
+    # A tool may set $replicas before it reads this file.
+    "$program" dev --detach --data "$data/sextant" --base-port "$PGPORT" --replicas "${replicas:-0}" > /dev/null
 else
     start_postgres "$PGPORT"
 fi
