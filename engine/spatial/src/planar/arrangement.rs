@@ -4,10 +4,10 @@ use std::collections::HashMap;
 
 use sextant_resources::{checkpoint, reserve};
 
-use super::edges::{Edge, EdgeIndex, EdgeList};
-use super::noding::Noded;
+use super::Parts;
+use super::edges::{Edge, EdgeList};
+use super::noding::{Crossings, Noded};
 use super::segment::{Key, key, segment_key};
-use super::{Location, Parts};
 use crate::{Coord, Result};
 
 /// The place of a link or a vertex in one shape.
@@ -49,14 +49,14 @@ pub(super) struct Arrangement {
 
 impl Arrangement {
     /// The polygons of one shape must not overlap. Points are ignored.
-    pub(super) fn new(shapes: [&Parts; 2]) -> Result<Arrangement> {
+    pub(super) fn new(shapes: [&Parts; 2], crossings: Crossings) -> Result<Arrangement> {
         let mut list = EdgeList::default();
         let [second_start, _] = shapes.map(|parts| {
             parts.lines.iter().for_each(|line| list.add_path(line, 0));
             parts.polygons.iter().for_each(|rings| list.add_polygon(rings));
             list.starts.len()
         });
-        let noded = Noded::new(list)?;
+        let noded = Noded::with(list, crossings)?;
         reserve(noded.pieces.len() * 3 * size_of::<Link>());
         let mut links: Vec<Link> = Vec::with_capacity(noded.pieces.len());
         let mut positions = HashMap::new();
@@ -80,31 +80,31 @@ impl Arrangement {
             place.sides = [link.windings[shape] > 0, link.windings[shape] < 0];
         }
         let mut arrangement = Arrangement { noded, links, second_start };
-        for (shape, parts) in shapes.iter().enumerate().filter(|(_, parts)| !parts.polygons.is_empty()) {
-            arrangement.locate_links(shape, &EdgeIndex::of_polygons(&parts.polygons));
+        for shape in (0..2).filter(|shape| !shapes[*shape].polygons.is_empty()) {
+            arrangement.locate_links(shape);
         }
         Ok(arrangement)
     }
 
-    /// Finds out which of the links that are not on a shape's rings are within its polygons.
-    fn locate_links(&mut self, shape: usize, area: &EdgeIndex) {
+    /// Finds out which of the links that are not on a shape's rings start within its polygons.
+    fn locate_links(&mut self, shape: usize) {
+        let is_own_ring =
+            |piece: &&Edge| piece.winding != 0 && usize::from(piece.path >= self.second_start) == shape;
+        let edges = self.noded.pieces.iter().filter(is_own_ring).copied().collect();
+        let area = EdgeList { edges, starts: Vec::new() }.indexed();
         let mut previous: Option<(Edge, bool)> = None;
         for link in self.links.iter_mut().filter(|link| link.windings[shape] == 0) {
             checkpoint();
             let (edge, place) = (link.edge, &mut link.places[shape]);
             if place.is_on_ring {
                 // Either a gap has closed here, or a polygon has collapsed to a line.
-                let is_inside = area.surrounds(edge.from.towards(edge.to, 0.5));
+                let is_inside = area.is_entered_by(edge.ends());
                 *place = Place { is_on_line: !is_inside, is_on_ring: false, sides: [is_inside; 2] };
                 continue;
             }
             let is_inside = match previous {
                 Some((before, is_inside)) if self.noded.continues(&before, &edge) => is_inside,
-                _ => {
-                    // An end that is no node is an exact vertex off the rings, whereas the middle is rounded.
-                    let end = edge.ends().into_iter().find(|end| !self.noded.is_node(*end));
-                    area.locate_in_area(end.unwrap_or(edge.from.towards(edge.to, 0.5))) != Location::Exterior
-                }
+                _ => area.is_entered_by(edge.ends()),
             };
             place.sides = [is_inside; 2];
             previous = Some((edge, is_inside));

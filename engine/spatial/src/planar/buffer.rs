@@ -8,7 +8,7 @@ use std::f64::consts::{FRAC_PI_2, PI, TAU};
 use i_overlay::core::fill_rule::FillRule;
 use sextant_resources::checkpoint;
 
-use super::fill::{Fill, combine, dissolve, oriented_rings};
+use super::fill::{Fill, combine, dissolve, oriented_rings, untangled_rings};
 use super::overlay::polygonal;
 use super::segment::side;
 use super::tree::Bounds;
@@ -295,7 +295,7 @@ pub fn buffer(input: &Geometry, radius: f64, options: &str) -> Result<Geometry> 
     if signed > 0.0 || signed < 0.0 && style.side != Side::Both {
         parts.lines.iter().try_for_each(|line| style.add_line(line, &mut bands))?;
     }
-    let rings = oriented_rings(&parts.polygons);
+    let rings = untangled_rings(&parts.polygons)?;
     let mut area = Vec::new();
     if !rings.is_empty() {
         area = Fill { rings: [&rings, &[]], operation: Operation::Union, rule: FillRule::Positive }

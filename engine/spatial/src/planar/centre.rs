@@ -55,7 +55,7 @@ pub fn centroid(input: &Geometry) -> Geometry {
 }
 
 /// Returns the width and the middle of the widest stretch of a polygon on a horizontal line near its centre.
-fn widest_stretch(rings: &[Vec<Coord>]) -> (f64, Coord) {
+pub(super) fn widest_stretch(rings: &[Vec<Coord>]) -> (f64, Coord) {
     let heights = || rings.iter().flatten().map(|at| at.y);
     let (low, high) = (heights().fold(f64::INFINITY, f64::min), heights().fold(f64::NEG_INFINITY, f64::max));
     let middle = (low + high) / 2.0;

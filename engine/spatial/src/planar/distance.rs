@@ -35,7 +35,7 @@ fn farthest_of_segments([a, b]: [Coord; 2], [c, d]: [Coord; 2]) -> [Coord; 2] {
 }
 
 /// Returns the chosen points of the two edges for which they cost least.
-fn best_points(
+pub(super) fn best_points(
     [one, other]: [&Prepared; 2],
     choose: Choice,
     cost: fn([Coord; 2]) -> f64,
@@ -71,45 +71,6 @@ pub fn is_within_distance(one: &Prepared, other: &Prepared, limit: f64) -> Resul
 pub fn farthest_points(one: &Prepared, other: &Prepared) -> Result<Option<[Coord; 2]>> {
     let bound = |a: &Bounds, b: &Bounds| -a.greatest_distance(b);
     best_points([one, other], farthest_of_segments, |points| -span(points), bound, f64::NEG_INFINITY)
-}
-
-fn dot_3d([a, b]: [Coord; 2], [c, d]: [Coord; 2]) -> f64 {
-    (b.x - a.x) * (d.x - c.x) + (b.y - a.y) * (d.y - c.y) + (b.z - a.z) * (d.z - c.z)
-}
-
-fn span_3d(points: [Coord; 2]) -> f64 {
-    dot_3d(points, points).sqrt()
-}
-
-fn nearest_of_segments_3d(one: [Coord; 2], other: [Coord; 2]) -> [Coord; 2] {
-    let along = |[from, to]: [Coord; 2], fraction: f64| match fraction {
-        1.0.. => to,
-        0.0.. => from.towards(to, fraction),
-        _ => from,
-    };
-    let project = |on: [Coord; 2], at: Coord| along(on, dot_3d(on, [on[0], at]) / dot_3d(on, on));
-    // The nearest points are either those of the two infinite lines, or one of them is an end.
-    let (own, mixed, theirs) = (dot_3d(one, one), dot_3d(one, other), dot_3d(other, other));
-    let (own_gap, their_gap) = (dot_3d(one, [other[0], one[0]]), dot_3d(other, [other[0], one[0]]));
-    let determinant = own * theirs - mixed * mixed;
-    let inner = [
-        along(one, (mixed * their_gap - theirs * own_gap) / determinant),
-        along(other, (own * their_gap - mixed * own_gap) / determinant),
-    ];
-    let ends =
-        one.map(|at| [at, project(other, at)]).into_iter().chain(other.map(|at| [project(one, at), at]));
-    ends.fold(inner, |best, next| if span_3d(next) < span_3d(best) { next } else { best })
-}
-
-/// Returns the distance in space. A shape without Z extends over all heights.
-pub fn distance_3d(one: &Prepared, other: &Prepared) -> Result<Option<f64>> {
-    if !(one.geometry().dimensions.has_z && other.geometry().dimensions.has_z) {
-        return distance(one, other);
-    }
-    if one.dimension == Some(2) || other.dimension == Some(2) {
-        return Err(Error::unsupported("the distance in three dimensions from a polygon"));
-    }
-    Ok(best_points([one, other], nearest_of_segments_3d, span_3d, Bounds::least_distance, 0.0)?.map(span_3d))
 }
 
 /// Adds vertices to a path that divide each segment into parts of about this fraction.

@@ -90,6 +90,20 @@ impl Windings {
         }
     }
 
+    /// The same for the point that is infinitely near the start of a segment, on it. Edges along the segment count as if
+    /// the point were a little to their right.
+    pub(super) fn add_near(&mut self, edge: &Edge, [start, end]: [Coord; 2]) {
+        let is_above = |at: Coord| at.y > start.y || at.y == start.y && end.y < start.y;
+        if is_above(edge.from) != is_above(edge.to) {
+            let upward = if edge.to.y > edge.from.y { 1 } else { -1 };
+            let side = match side(edge.from, edge.to, start) {
+                0 => side(edge.from, edge.to, end),
+                side => side,
+            };
+            self.count += if side == upward { i64::from(upward * edge.winding) } else { 0 };
+        }
+    }
+
     pub(super) fn add_ring(&mut self, ring: &[Coord], is_shell: bool, at: Coord) {
         let mut own = Windings::default();
         ring.windows(2).for_each(|ends| own.add(ends[0], ends[1], 1, at));
@@ -148,10 +162,10 @@ impl EdgeIndex {
         windings.location()
     }
 
-    /// Whether polygons cover both sides of a point in which their edges cancel each other.
-    pub(super) fn surrounds(&self, at: Coord) -> bool {
+    /// Whether a segment leaves its start into a polygon. Edges along it must cancel each other.
+    pub(super) fn is_entered_by(&self, segment: [Coord; 2]) -> bool {
         let mut windings = Windings::default();
-        self.for_each_on_ray(at, |edge| windings.add(edge.from, edge.to, edge.winding, at));
+        self.for_each_on_ray(segment[0], |edge| windings.add_near(edge, segment));
         windings.count != 0
     }
 

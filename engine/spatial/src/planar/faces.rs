@@ -85,7 +85,7 @@ fn face_rings(paths: &[Vec<Coord>]) -> Vec<Vec<Coord>> {
 }
 
 /// Returns the faces between paths that meet only in their ends.
-fn faces(paths: &[Vec<Coord>]) -> Vec<Rings> {
+pub(super) fn faces(paths: &[Vec<Coord>]) -> Vec<Rings> {
     let mut rings = face_rings(&directed_paths(paths));
     rings.retain(|ring| polygons_defect(&[vec![ring.clone()]], false).is_none());
     let (shells, holes): (Vec<_>, Vec<_>) = rings.into_iter().partition(|ring| signed_area(ring) < 0.0);
@@ -95,10 +95,10 @@ fn faces(paths: &[Vec<Coord>]) -> Vec<Rings> {
     let mut polygons: Vec<Rings> = shells.into_iter().map(|shell| vec![shell]).collect();
     for hole in holes {
         // A hole may touch its shell in a vertex, but shares no edge with it.
-        let (at, edge) = (hole[0].towards(hole[1], 0.5), segment_key(hole[0], hole[1]));
+        let (start, edge) = ([hole[0], hole[1]], segment_key(hole[0], hole[1]));
         let (mut windings, mut filling) = (BTreeMap::<usize, Windings>::new(), Vec::new());
-        index.for_each_on_ray(at, |near| {
-            windings.entry(near.path).or_default().add(near.from, near.to, 1, at);
+        index.for_each_on_ray(hole[0], |near| {
+            windings.entry(near.path).or_default().add_near(near, start);
             filling.extend((segment_key(near.from, near.to) == edge).then_some(near.path));
         });
         windings

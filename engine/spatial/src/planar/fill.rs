@@ -20,6 +20,8 @@ use crate::{Coord, Envelope, Error, Result, guarded};
 const FINE_BITS: i32 = 60;
 /// The bits of a grid whose points are all floats.
 const COARSE_BITS: i32 = 52;
+/// The number of vertices up to which the library is quick however often their edges cross.
+const TANGLED_VERTICES_MAX: usize = 500;
 /// The number of polygons that a union merges in one step.
 const GROUP_POLYGONS: usize = 8;
 
@@ -117,6 +119,18 @@ pub(super) fn oriented_rings(polygons: &[Rings]) -> Vec<Vec<Coord>> {
         .collect()
 }
 
+/// The same for polygons that may be invalid. Large ones are noded here, where the number of crossings is limited.
+pub(super) fn untangled_rings(polygons: &[Rings]) -> Result<Vec<Vec<Coord>>> {
+    polygons.iter().flatten().flatten().try_for_each(|at| check_coordinate(*at))?;
+    if polygons.iter().flatten().map(Vec::len).sum::<usize>() <= TANGLED_VERTICES_MAX {
+        return Ok(oriented_rings(polygons));
+    }
+    let mut list = EdgeList::default();
+    polygons.iter().for_each(|rings| list.add_polygon(rings));
+    let [rings, _] = Noded::new(list)?.rings(usize::MAX);
+    Ok(rings)
+}
+
 /// Overlays two sets of polygons. Those of one set may overlap.
 pub(super) fn combine(sets: [&[Rings]; 2], operation: Operation) -> Result<Vec<Rings>> {
     let mut list = EdgeList::default();
@@ -161,9 +175,9 @@ pub(super) fn box_ring(Envelope { low, high }: Envelope) -> Vec<Coord> {
 
 /// Returns the parts of polygons within a box, as valid polygons with integer coordinates and clockwise shells.
 pub fn clip_to_grid(polygons: &[Vec<Vec<Coord>>], bounds: Envelope) -> Result<Vec<Vec<Vec<Coord>>>> {
-    let (rings, frame) = (oriented_rings(polygons), [box_ring(bounds)]);
+    let (rings, frame) = (untangled_rings(polygons)?, [box_ring(bounds)]);
     let fill = Fill { rings: [&rings, &frame], operation: Operation::Intersection, rule: FillRule::NonZero };
-    fill.vertices().try_for_each(|at| check_coordinate(*at))?;
+    check_coordinate(bounds.low).and(check_coordinate(bounds.high))?;
     let unit = Grid { cells_per_unit: 1.0 };
     let is_far = |at: &Coord| at.x.abs().max(at.y.abs()) >= 2.0_f64.powi(COARSE_BITS);
     if !fill.vertices().any(is_far) {

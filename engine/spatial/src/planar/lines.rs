@@ -63,11 +63,28 @@ pub fn merge_lines(input: &Geometry, is_directed: bool) -> Result<Geometry> {
 }
 
 /// Cuts paths where they meet, and keeps each stretch once.
-pub(super) fn distinct_pieces(paths: &[Vec<Coord>]) -> Result<Vec<Edge>> {
+fn distinct_pieces(paths: &[Vec<Coord>]) -> Result<Vec<Edge>> {
     let mut list = EdgeList::default();
     paths.iter().for_each(|path| list.add_path(path, 0));
     let (mut pieces, mut seen) = (Noded::new(list)?.pieces, HashSet::new());
     pieces.retain(|piece| seen.insert(segment_key(piece.from, piece.to)));
+    Ok(pieces)
+}
+
+/// Returns the distinct segments of the paths. A rounded crossing can cause new ones, so noding is repeated a few times.
+pub(super) fn fully_noded(paths: &[Vec<Coord>]) -> Result<Vec<Vec<Coord>>> {
+    const ROUNDS_MAX: usize = 5;
+    let segments = |paths: &[Vec<Coord>]| -> Result<Vec<Vec<Coord>>> {
+        Ok(distinct_pieces(paths)?.iter().map(|piece| piece.ends().to_vec()).collect())
+    };
+    let mut pieces = segments(paths)?;
+    for _ in 1..ROUNDS_MAX {
+        let finer = segments(&pieces)?;
+        if finer == pieces {
+            break;
+        }
+        pieces = finer;
+    }
     Ok(pieces)
 }
 

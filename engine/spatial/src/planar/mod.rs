@@ -22,6 +22,8 @@ mod repair;
 mod segment;
 mod simplify;
 mod snapping;
+mod space;
+mod split;
 mod subdivide;
 mod tree;
 mod validity;
@@ -29,8 +31,7 @@ mod validity;
 pub use buffer::buffer;
 pub use centre::{centroid, point_on_surface};
 pub use distance::{
-    closest_points, distance, distance_3d, farthest_points, frechet_distance, hausdorff_distance,
-    is_within_distance,
+    closest_points, distance, farthest_points, frechet_distance, hausdorff_distance, is_within_distance,
 };
 pub use faces::{build_area, polygonize};
 pub use fill::clip_to_grid;
@@ -43,6 +44,8 @@ pub use prepared::{Location, Prepared};
 pub use relate::{BoundaryRule, Matrix, relate};
 pub use repair::make_valid;
 pub use simplify::simplify_preserving_topology;
+pub use space::distance_3d;
+pub use split::split;
 pub use subdivide::{clip_by_box, subdivide};
 pub use validity::{Defect, find_defect, is_simple};
 

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use sextant_resources::{checkpoint, reserve};
 
 use super::edges::{Edge, EdgeList};
-use super::segment::{Key, Meeting, crossing, key};
+use super::segment::{Key, Meeting, crossing, key, side};
 use crate::{Coord, Error, Result};
 
 /// The greatest number of cuts. Edges can cross quadratically often.
@@ -18,15 +18,50 @@ pub(super) struct Noded {
     pub(super) pieces: Vec<Edge>,
     /// The points where edges meet, other than as neighbours in a path.
     pub(super) nodes: HashSet<Key>,
+    /// The pairs of edges that cross where there is no node.
+    pub(super) uncut: Vec<UncutCrossing>,
+}
+
+/// What to do with edges that cross.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Crossings {
+    /// Cuts them in the rounded point, which bends them slightly.
+    Cut,
+    /// Only lists them, so that all pieces are exact. Their ends become nodes.
+    List,
+}
+
+pub(super) struct UncutCrossing {
+    pub(super) paths: [usize; 2],
+    pub(super) are_rings: [bool; 2],
+    /// The point, if floats can express it.
+    at: Option<Key>,
 }
 
 impl Noded {
     pub(super) fn new(list: EdgeList) -> Result<Noded> {
+        Noded::with(list, Crossings::Cut)
+    }
+
+    pub(super) fn with(list: EdgeList, crossings: Crossings) -> Result<Noded> {
+        let mut uncut = Vec::new();
         let index = list.indexed();
         let (mut cuts, mut nodes) = (Vec::<(usize, Coord)>::new(), HashSet::new());
         let is_too_large = index.any_meeting(&mut |i, j, how| {
             let points = match how {
                 Meeting::Touch(at) => [Some(at), None],
+                Meeting::Cross if crossings == Crossings::List => {
+                    let edges = [&index.edges[i], &index.edges[j]];
+                    let at = crossing(edges[0].ends(), edges[1].ends());
+                    reserve(size_of::<UncutCrossing>());
+                    uncut.push(UncutCrossing {
+                        paths: edges.map(|edge| edge.path),
+                        are_rings: edges.map(|edge| edge.winding != 0),
+                        at: edges.iter().all(|edge| side(edge.from, edge.to, at) == 0).then(|| key(at)),
+                    });
+                    nodes.extend(edges.into_iter().flat_map(Edge::ends).map(key));
+                    [None, None]
+                }
                 Meeting::Cross => [Some(crossing(index.edges[i].ends(), index.edges[j].ends())), None],
                 Meeting::Overlap(first, last) => [Some(first), Some(last)],
             };
@@ -39,7 +74,7 @@ impl Noded {
                     }
                 }
             }
-            cuts.len() > CUTS_MAX
+            cuts.len() + uncut.len() > CUTS_MAX
         });
         if is_too_large {
             return Err(Error::limit(format!(
@@ -61,7 +96,8 @@ impl Noded {
                 }
             }
         }
-        Ok(Noded { pieces, nodes })
+        uncut.retain(|crossing| crossing.at.is_none_or(|at| !nodes.contains(&at)));
+        Ok(Noded { pieces, nodes, uncut })
     }
 
     pub(super) fn is_node(&self, at: Coord) -> bool {

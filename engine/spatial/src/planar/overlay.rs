@@ -7,6 +7,7 @@ use sextant_resources::checkpoint;
 use super::arrangement::{Arrangement, Link};
 use super::edges::{EdgeIndex, EdgeList};
 use super::fill::{combine, combine_noded, dissolve};
+use super::noding::Crossings;
 use super::segment::{by_position, key};
 use super::snapping::Grid;
 use super::{Location, Parts, check_coordinates, common_srid, dimension, vertices, without_m};
@@ -151,7 +152,7 @@ pub(super) fn overlay_parts(mut shapes: [Parts; 2], operation: Operation, grid_s
         || grid.is_some()
         || !(one.lines.is_empty() && other.lines.is_empty())
     {
-        let arrangement = Arrangement::new([one, other])?;
+        let arrangement = Arrangement::new([one, other], Crossings::Cut)?;
         if arrangement.links.iter().any(|link| is_in_area(link, operation)) {
             result.polygons = combine_noded(&arrangement.noded, arrangement.second_start, operation)?;
         }

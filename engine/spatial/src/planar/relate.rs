@@ -7,6 +7,7 @@ use sextant_resources::checkpoint;
 
 use super::arrangement::{Arrangement, Place};
 use super::fill::dissolve;
+use super::noding::{Crossings, UncutCrossing};
 use super::segment::{Key, key, side};
 use super::tree::Bounds;
 use super::{Location, Parts, Prepared};
@@ -58,6 +59,20 @@ impl Matrix {
             b'T' => !matches!(entry, b'F' | b'*'),
             _ => entry == wanted,
         })
+    }
+
+    /// Adds what follows from two edges that cross away from all vertices.
+    fn add_crossing(&mut self, are_rings: [bool; 2]) {
+        let edges = are_rings.map(|is_ring| if is_ring { Location::Boundary } else { Location::Interior });
+        self.raise(edges, 0);
+        let sides = |shape: usize| {
+            [Location::Interior, Location::Exterior].into_iter().filter(move |_| are_rings[shape])
+        };
+        sides(1).for_each(|side| self.raise([edges[0], side], 1));
+        for own in sides(0) {
+            self.raise([own, edges[1]], 1);
+            sides(1).for_each(|side| self.raise([own, side], 2));
+        }
     }
 
     fn raise(&mut self, [one, other]: [Location; 2], dimension: u8) {
@@ -142,8 +157,16 @@ fn place_of_point(prepared: &Prepared, at: Coord) -> Result<Place> {
 
 pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Matrix> {
     let operands = [Operand::new(one, rule)?, Operand::new(other, rule)?];
-    let arrangement = Arrangement::new([&operands[0].parts, &operands[1].parts])?;
+    // What a crossing implies is known only if no other part of the same shape can cover it.
+    let is_mixed = operands.iter().any(|one| !one.parts.lines.is_empty() && !one.parts.polygons.is_empty());
+    let crossings = if is_mixed { Crossings::Cut } else { Crossings::List };
+    let arrangement = Arrangement::new([&operands[0].parts, &operands[1].parts], crossings)?;
     let mut matrix = Matrix(*b"FFFFFFFF2");
+    for UncutCrossing { paths, are_rings, .. } in &arrangement.noded.uncut {
+        if paths.map(|path| path >= arrangement.second_start) == [false, true] {
+            matrix.add_crossing(*are_rings);
+        }
+    }
     for link in &arrangement.links {
         matrix.raise(link.places.map(locate_link), 1);
         for side in 0..2 {
@@ -157,8 +180,16 @@ pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Ma
     };
     let is_special =
         |at| arrangement.noded.is_node(at) || operands.iter().any(|one| one.line_boundary.contains(&key(at)));
-    arrangement.vertices(&is_special).into_values().for_each(|(at, places)| add_vertex(at, places));
-    for &at in operands.iter().flat_map(|operand| &operand.parts.points) {
+    let mut exact_points: Vec<Coord> = operands.iter().flat_map(|one| &one.parts.points).copied().collect();
+    for (at, places) in arrangement.vertices(&is_special).into_values() {
+        // A link that is crossed knows only the place of its start.
+        if arrangement.noded.uncut.is_empty() {
+            add_vertex(at, places);
+        } else {
+            exact_points.push(at);
+        }
+    }
+    for at in exact_points {
         add_vertex(at, [place_of_point(one, at)?, place_of_point(other, at)?]);
     }
     Ok(matrix)

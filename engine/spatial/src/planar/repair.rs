@@ -2,9 +2,11 @@
 
 use std::collections::HashSet;
 
+use super::edges::EdgeList;
 use super::faces::enclosed_area;
 use super::fill::combine;
-use super::lines::{distinct_pieces, merged};
+use super::lines::{fully_noded, merged};
+use super::noding::Noded;
 use super::segment::{by_position, key, segment_key};
 use super::{Operation, Parts, Rings, check_coordinates, find_defect, without_m, without_repeats};
 use crate::{Coord, Geometry, Kind, Result, Shape};
@@ -49,7 +51,7 @@ fn repaired(shape: &Shape) -> Result<Shape> {
 fn rebuilt(polygons: Vec<Rings>) -> Result<Parts> {
     let mut rings: Vec<Vec<Coord>> = polygons.into_iter().flatten().filter(|ring| !ring.is_empty()).collect();
     rings.iter_mut().for_each(|ring| ring.push(ring[0]));
-    let mut pieces = noded_fully(&rings)?;
+    let mut pieces = fully_noded(&rings)?;
     let on_pieces: HashSet<_> = pieces.iter().flatten().map(|at| key(*at)).collect();
     let mut parts = Parts::default();
     parts.points.extend(rings.iter().map(|ring| ring[0]).filter(|at| !on_pieces.contains(&key(*at))));
@@ -66,23 +68,12 @@ fn rebuilt(polygons: Vec<Rings>) -> Result<Parts> {
         }
         parts.polygons = combine([&parts.polygons, &layer], Operation::SymmetricDifference)?;
     }
-    parts.lines = pieces;
-    Ok(parts)
-}
-
-/// Returns the distinct segments of the rings. A rounded crossing can cause new ones, so noding is repeated a few times.
-fn noded_fully(rings: &[Vec<Coord>]) -> Result<Vec<Vec<Coord>>> {
-    const ROUNDS_MAX: usize = 5;
-    let segments = |paths: &[Vec<Coord>]| -> Result<Vec<Vec<Coord>>> {
-        Ok(distinct_pieces(paths)?.iter().map(|piece| piece.ends().to_vec()).collect())
-    };
-    let mut pieces = segments(rings)?;
-    for _ in 1..ROUNDS_MAX {
-        let finer = segments(&pieces)?;
-        if finer == pieces {
-            break;
-        }
-        pieces = finer;
+    if !pieces.is_empty() {
+        let mut list = EdgeList::default();
+        rings.iter().for_each(|ring| list.add_path(ring, 0));
+        let mut stops = Noded::new(list)?.nodes;
+        stops.extend(rings.iter().map(|ring| key(ring[0])));
+        parts.lines = merged(&pieces, false, &stops);
     }
-    Ok(pieces)
+    Ok(parts)
 }

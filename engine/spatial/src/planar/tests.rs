@@ -69,3 +69,21 @@ fn refuses_what_is_not_finite_or_too_large() {
     assert!(buffer(&shape(SQUARE), 1.0, "quad_segs=2000000000").is_err());
     assert!(intersection(&shape(SQUARE), &shape("LINESTRING(0 0,1e308 1)")).is_err());
 }
+
+#[test]
+fn a_crossing_that_rounds_to_a_vertex_stays_a_crossing() {
+    let triangle = "POLYGON((0 0,3 1,0 1,0 0))";
+    assert_eq!(matrix(triangle, "LINESTRING(1 0.9,1 0.3333333333333333)"), "1020F1102");
+}
+
+#[test]
+fn a_buffer_has_no_slivers() {
+    let inner = buffer(&shape("POLYGON((1 5,4 3,2 0,1 5))"), -0.3, "").unwrap().shape;
+    assert_eq!((inner.kind(), inner.vertex_count()), (Kind::Polygon, 4));
+}
+
+#[test]
+fn a_grid_collapses_a_thin_polygon_to_a_line() {
+    let thin = unary_union(&shape("POLYGON((0 0,5 0,5 0.1,0 0))"), 1.0).unwrap();
+    assert_eq!(thin, shape("LINESTRING(0 0,5 0)"));
+}

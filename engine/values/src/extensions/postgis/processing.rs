@@ -109,4 +109,5 @@ pub(super) const FUNCTIONS: &[DeclaredFunction] = &[
     declared!("geom, box", "st_clipbybox2d", [GEOMETRY, BOX2D] -> GEOMETRY, |_, a| geometry(planar::clip_by_box(shape_of(&a[0])?, a[1].argument::<SpatialBox>()?.envelope)?)).costly(),
     declared!("", "st_makevalid", [GEOMETRY] -> GEOMETRY, |_, a| make_valid(&a[0], "")).costly(),
     declared!("geom, params", "st_makevalid", [GEOMETRY, TEXT] -> GEOMETRY, |_, a| make_valid(&a[0], text(&a[1]))).costly(),
+    declared!("geom1, geom2", "st_split", [GEOMETRY, GEOMETRY] -> GEOMETRY, |_, a| geometry(planar::split(shape_of(&a[0])?, shape_of(&a[1])?)?)).costly(),
 ];
