@@ -170,6 +170,9 @@ done
 for clients in logins web-clients read-routing; do
     slice "$clients" release ".ci/$clients" "$sextant"
 done
+for mode in shapes bench; do
+    slice "postgis-$mode" release .ci/postgis "$sextant" "$mode"
+done
 slice word-lists release .ci/word-lists "$sextant"
 slice own-text release .ci/own-text "$sextant"
 
