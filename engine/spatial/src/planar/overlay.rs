@@ -209,7 +209,9 @@ impl Cover {
         let mut list = EdgeList::default();
         parts.lines.iter().for_each(|line| list.add_path(line, 0));
         parts.polygons.iter().for_each(|rings| list.add_polygon(rings));
-        Cover(list.indexed())
+        // A path that has collapsed to a point is not in the result, and so must not hide a point.
+        list.edges.retain(|edge| !edge.from.equals_2d(edge.to));
+        Cover(EdgeList { edges: list.edges, starts: Vec::new() }.indexed())
     }
 
     fn has(&self, at: Coord) -> bool {

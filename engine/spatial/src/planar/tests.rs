@@ -83,6 +83,19 @@ fn a_buffer_has_no_slivers() {
 }
 
 #[test]
+fn a_point_outlives_a_line_that_collapses_on_it() {
+    let union = overlay(&shape("POINT(0.1 0)"), &shape("LINESTRING(0 0.1,0.2 0.2)"), Operation::Union, 1.0);
+    assert_eq!(union, Ok(shape("POINT(0 0)")));
+}
+
+#[test]
+fn clips_to_an_integer_grid() {
+    let bounds = shape("LINESTRING(0 0,4 4)").shape.envelope().unwrap();
+    let polygons = Parts::of(&shape("POLYGON((1.2 -9,9 -9,9 2.6,1.2 2.6,1.2 -9))").shape).polygons;
+    assert_eq!(area(&Shape::MultiPolygon(clip_to_grid(&polygons, bounds).unwrap())), 9.0);
+}
+
+#[test]
 fn a_grid_collapses_a_thin_polygon_to_a_line() {
     let thin = unary_union(&shape("POLYGON((0 0,5 0,5 0.1,0 0))"), 1.0).unwrap();
     assert_eq!(thin, shape("LINESTRING(0 0,5 0)"));
