@@ -53,7 +53,7 @@ gdal() {
     # GDAL adds a row to spatial_ref_sys for a system that it does not find there.
     ogr2ogr -nln local -t_srs '+proj=laea +lat_0=60.25 +lon_0=5.25 +ellps=GRS80' "$source" "$files/harbour.geojson"
     sql -c 'SELECT proj4text FROM spatial_ref_sys WHERE srid = (SELECT ST_SRID(wkb_geometry) FROM local WHERE ogc_fid = 1)'
-    ogr2ogr -f PGDump -nln scripted /vsistdout/ "$files/harbour.geojson" | sql
+    ogr2ogr -f PGDump -nln scripted /vsistdout/ "$files/harbour.geojson" | PGOPTIONS='-c client_min_messages=warning' sql
     features "$source" scripted
     features -sql 'SELECT name, depth, ST_Envelope(wkb_geometry) FROM scripted ORDER BY ogc_fid' "$source"
     ogr2ogr survey.gpkg "$source" zones zone_buoys
@@ -99,12 +99,14 @@ openstreetmap() {
     spatial_catalog
 }
 
-tiles() {
+tipg() {
     local url=http://$PGHOST:$tool_port/collections tile query
-    create_survey tiles
-    DATABASE_URL=$server:$PGPORT/tiles uvicorn tipg.main:app --host "$PGHOST" --port "$tool_port" > tipg.log 2>&1 &
-    tipg=$!
-    trap 'kill "$tipg" && wait' EXIT
+    create_survey tipg
+    # TiPg would publish the extension's set-returning functions too, which are not the same.
+    DATABASE_URL=$server:$PGPORT/tipg TIPG_DB_EXCLUDE_FUNCTION_SCHEMAS='["public"]' \
+        uvicorn tipg.main:app --host "$PGHOST" --port "$tool_port" > tipg.log 2>&1 &
+    process=$!
+    trap 'kill "$process" && wait' EXIT
     get() { curl --silent --show-error --fail-with-body --noproxy '*' "$url$1"; }
     wait_until grep -qE 'Uvicorn running|startup failed' tipg.log
     get '' | jq -c '.collections | sort_by(.id)[] | [.id, (.extent.spatial.bbox[0] // [] | map(. * 1e6 | round))]'
@@ -115,8 +117,13 @@ tiles() {
     done
     for tile in buoys/tiles/WebMercatorQuad/8/131/73 'buoys/tiles/WebMercatorQuad/9/263/147?geom-column=geog' \
         zones/tiles/WebMercatorQuad/{6/32/18,9/263/147} zone_buoys/tiles/WorldCRS84Quad/6/65/10; do
-        get "/public.$tile" | python "$files/tile.py"
+        get "/public.$tile" > "${tile//\//-}.mvt"
     done
+}
+
+tiles() {
+    compare tipg
+    python "$files/same_tiles.py" "$reference_port" "$PGPORT"
 }
 
 # Each server must write the same dump, and restore the other's.
@@ -168,12 +175,13 @@ migration() {
     sql -d "$old" -c 'CREATE TABLE bends (id int PRIMARY KEY, typed geometry(CircularString), untyped geometry)' \
         -c "INSERT INTO bends VALUES (1, 'CIRCULARSTRING(0 0, 1 1, 2 0)', 'CIRCULARSTRING(0 0, 1 1, 2 0)')"
     if "$program" migrate check --from "$old" --to "$new" > check.txt; then echo "the check accepts curves" && false; fi
-    grep -E 'bends.*\btyped|\btyped.*bends' check.txt
-    grep -E 'bends.*untyped|untyped.*bends' check.txt
+    grep 'bends.*circularstring' check.txt
+    grep 'COLUMN public.bends.untyped' check.txt
     sql -d "$old" -c 'DROP TABLE bends'
     "$program" migrate check --from "$old" --to "$new"
     "$program" migrate start --from "$old" --to "$new"
-    sql -d "$old" -f "$files/changes.sql"
+    sql -d "$old" -f "$files/changes.sql" -c "INSERT INTO spatial_ref_sys SELECT 990002, auth_name, 2, srtext, proj4text
+        FROM spatial_ref_sys WHERE srid = 990001"
     "$program" migrate verify --from "$old" --to "$new"
     "$program" migrate cutover --from "$old" --to "$new" --way-back
     same_answers migration
@@ -200,7 +208,7 @@ replica_and_branch() {
     answers -d "$branch" | diff -u expected.txt -
 }
 
-steps=('compare '{gdal,shapefiles,openstreetmap,tiles} dumps subscriptions)
+steps=('compare '{gdal,shapefiles,openstreetmap} tiles dumps subscriptions)
 [ -z "$program" ] || steps+=(migration replica_and_branch)
 touch failures
 count=0

@@ -1,7 +1,7 @@
 -- Reads all that survey.sql creates, and searches through its indexes.
 SELECT * FROM geometry_columns ORDER BY 2, 3, 4;
 SELECT * FROM geography_columns ORDER BY 2, 3, 4;
-SELECT * FROM spatial_ref_sys WHERE auth_name = 'harbour';
+SELECT * FROM spatial_ref_sys WHERE auth_name = 'harbour' ORDER BY srid;
 SELECT * FROM buoys ORDER BY id;
 SELECT * FROM zones ORDER BY id;
 SELECT * FROM cables ORDER BY id;
