@@ -5,6 +5,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, functions, sqlstate};
 
 use super::eval::{Value, owned, with_operands, with_values};
 use super::pure_call::{self, Signature};
+use super::repeated_shapes::is_shape;
 use super::suspend::{Entry, Interrupt, Step};
 use super::{Call, EvalCx};
 
@@ -116,6 +117,7 @@ impl Call {
                 let formatting = cx.format_context();
                 owned(run(&functions::CallContext { formatting, types, result, declared: None }, args)?)
             }
+            FunctionImpl::Values(_) if is_shape(result) => owned(self.apply_for_shape(types, args, cx)?),
             FunctionImpl::Values(_) => owned(function.run.call(cx, (types, result), args)?),
             FunctionImpl::Session(run) => owned(in_session(function, args, || Ok(run(cx, args)?))?),
             FunctionImpl::Waiting(run) => owned(in_session(function, args, || run(cx, args))?),

@@ -12,6 +12,7 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 
 use super::constant_calls::ConstantCalls;
 use super::eval::{first_operand, with_operands};
+use super::repeated_shapes::RepeatedShapes;
 use super::suspend::{Entry, Step};
 use super::{EvalCx, Expr, FunctionImpl};
 
@@ -226,6 +227,7 @@ pub struct HashedInListCache {
     /// The hashed lists. A list that varies from row to row maps to `None`.
     lists: Mutex<HashMap<InListId, Option<Arc<ValueSet>>>>,
     pub(crate) constant_calls: ConstantCalls,
+    pub(crate) repeated_shapes: RepeatedShapes,
 }
 
 impl EvalCx<'_> {

@@ -14,6 +14,7 @@
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
 //! | `partial_read` | calls that read only a part of a stored value |
 //! | `constant_calls` | the results of IMMUTABLE routines with constant arguments |
+//! | `repeated_shapes` | the shapes that a statement computes again and again |
 //! | `scan_keys` | the values that a scan computes before it starts |
 //! | `domain`, `in_list`, `quantified`, `subscripts`, `switch` | the evaluation of single constructs |
 //! | `walk`, `clone`, `implies`, `row_facts`, `index_meaning`, `show` | traversal, analysis and printing |
@@ -47,6 +48,7 @@ mod patterns;
 mod pure_call;
 mod quantified;
 pub mod rel;
+mod repeated_shapes;
 mod routine;
 pub mod row_codec;
 mod row_facts;

@@ -127,6 +127,14 @@ impl Cast {
             {
                 owned(Datum::Int4(n))
             }
+            _ if crate::repeated_shapes::is_shape(*to) => {
+                let convert = || {
+                    self.convert(value, cx)
+                        .map(Value::into_owned)
+                        .map_err(crate::suspend::Interrupt::into_error)
+                };
+                owned(self.apply_for_shape(value, cx, convert)?)
+            }
             _ => self.convert(value, cx),
         }
     }

@@ -65,7 +65,13 @@ pub fn resolve_overload(
 /// Builds the call of an extension's function for arguments that have exactly its parameter types.
 pub fn extension_call(name: &str, args: Vec<Expr>, arg_types: Vec<SqlType>) -> Option<Expr> {
     let ResolvedBuiltin { function, result, .. } = resolve(OF_EXTENSIONS.get(name)?, &arg_types).ok()?;
-    Some(Expr::Call(Box::new(Call { function, args, arg_types, result_type: result, expands_variadic: false })))
+    Some(Expr::Call(Box::new(Call {
+        function,
+        args,
+        arg_types,
+        result_type: result,
+        expands_variadic: false,
+    })))
 }
 
 /// Resolves a call to a built-in operator that does not depend on the session.

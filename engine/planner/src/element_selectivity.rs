@@ -25,8 +25,6 @@ pub(super) fn default_selectivity(filter: &Expr) -> Option<f64> {
         "@>" | "<@" | "&&" | "?" | "?|" | "?&" | "@?" | "@@" | "%" | "<%" | "%>" | "<<%" | "%>>" => {
             Some(SEARCH)
         }
-        "~" | "@" | "~=" | "&&&" if call.arg_types.first().is_some_and(|ty| ty.oid == SqlType::GEOMETRY.oid) => Some(SEARCH),
-        name if sextant_values::extensions::search_for(name).is_some() => Some(SEARCH),
         "~~" | "~~*" | "~" | "~*" => Some(PATTERN),
         _ => None,
     }

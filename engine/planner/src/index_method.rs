@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use sextant_catalog::{IndexColumn, IndexEntryKind, IndexInfo, TableInfo};
-use sextant_expr::{Call, Expr, SortKey, extension_call};
+use sextant_expr::{Expr, SortKey};
 use sextant_tables::table::method::{IndexCondition, IndexMethod, IndexOperation};
 use sextant_values::SqlType;
-use sextant_values::extensions::{Search, search_for};
 use sextant_values::key::KeyOrder;
 
+use super::box_search::BoxSearch;
 use super::term::{has_all_rows, is_integer, is_value_of};
 use super::{AccessPath, Plan};
 
@@ -139,13 +139,10 @@ fn condition(index: &IndexInfo, method: &dyn IndexMethod, filter: &Expr) -> Opti
         {
             None
         }
-        Expr::Call(call) if let Some(search) = search_for(call.function.name) => implied_operation(index, method, call, search),
-        // A box overlaps those that it contains, whichever side the column is on.
-        Expr::Call(call)
-            if let ([left, right], "~" | "@") = (&call.args[..], call.function.name)
-                && call.arg_types[0].oid == SqlType::GEOMETRY.oid =>
-        {
-            operation(index, "&&", (left, right), |column, _, operator| method.supports(column, operator))
+        Expr::Call(call) if let Some(BoxSearch { indexed, operator, operand }) = BoxSearch::of(call) => {
+            operation(index, operator, (indexed, &operand), |column, _, operator| {
+                method.supports(column, operator)
+            })
         }
         Expr::Call(call) => match &call.args[..] {
             [left, right] => operation(index, call.function.name, (left, right), |column, _, operator| {
@@ -163,18 +160,6 @@ fn condition(index: &IndexInfo, method: &dyn IndexMethod, filter: &Expr) -> Opti
     one.map(IndexCondition::One)
 }
 
-/// Matches an index column with the operator that a function of an extension implies, such as `&&` for `ST_Intersects`.
-fn implied_operation(index: &IndexInfo, method: &dyn IndexMethod, call: &Call, search: &Search) -> Option<IndexOperation<Expr>> {
-    let [left, right, rest @ ..] = &call.args[..] else { return None };
-    let found = operation(index, search.operator, (left, right), |column, part, operator| {
-        method.supports(column, operator) && part.ty.oid == call.arg_types[0].oid
-    })?;
-    let Some(widening) = search.widening else { return Some(found) };
-    let distance = rest.first().filter(|distance| distance.is_runtime_constant())?;
-    let operand = extension_call(widening, vec![found.operand, distance.clone()], vec![call.arg_types[0], call.arg_types[2]])?;
-    Some(IndexOperation { operand, ..found })
-}
-
 /// Whether a comparison in type `compared` agrees with the order of an index column of type `own`.
 fn compares_alike(own: SqlType, compared: SqlType, operator: &str) -> bool {
     let is_text = |ty: SqlType| ty.is_string() && !ty.is_bpchar_or_citext();
@@ -189,8 +174,8 @@ fn compares_alike(own: SqlType, compared: SqlType, operator: &str) -> bool {
 
 /// Returns the operator that has the same result with its operands exchanged.
 fn commutator(operator: &'static str) -> Option<&'static str> {
-    const SYMMETRIC: [&str; 13] =
-        ["=", "&&", "&&&", "@@", "%", "-|-", "~=", "<->", "<#>", "<=>", "<+>", "<~>", "<%>"];
+    const SYMMETRIC: [&str; 12] =
+        ["=", "&&", "@@", "%", "-|-", "~=", "<->", "<#>", "<=>", "<+>", "<~>", "<%>"];
     const PAIRS: [[&str; 2]; 10] = [
         ["<", ">"],
         ["<=", ">="],

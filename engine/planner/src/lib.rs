@@ -11,6 +11,7 @@
 mod access;
 mod aggregate;
 mod apply;
+mod box_search;
 mod context;
 mod correlated;
 mod cte;

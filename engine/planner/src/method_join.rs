@@ -28,7 +28,9 @@ fn has_index(inner: &Rel, conditions: &[Expr], outer_width: usize) -> bool {
 /// Estimates the rows of a table that pass `filters`, in which its columns start at `offset`.
 fn filtered_rows(rel: &Rel, filters: &[Expr], offset: usize) -> Option<f64> {
     let table = order::table_of(rel)?;
-    let columns = |n: usize| Some(TableColumn { table, column: n.checked_sub(offset).filter(|n| *n < table.columns.len())? });
+    let columns = |n: usize| {
+        Some(TableColumn { table, column: n.checked_sub(offset).filter(|n| *n < table.columns.len())? })
+    };
     Some(estimate::rows_of(table) * combined_selectivity(filters, &columns))
 }
 
@@ -53,7 +55,9 @@ pub(super) fn build(
         let filters = conditions.iter().filter(|condition| side(condition, left_width) == own);
         filtered_rows(rel, &filters.cloned().collect::<Vec<_>>(), offset)
     };
-    let is_right_smaller = rows(right, Side::Right, left_width).zip(rows(left, Side::Left, 0)).is_some_and(|(right, left)| right < left);
+    let is_right_smaller = rows(right, Side::Right, left_width)
+        .zip(rows(left, Side::Left, 0))
+        .is_some_and(|(right, left)| right < left);
     conditions.retain(|condition| side(condition, left_width) == Side::Both);
     if conditions.iter().any(|condition| matches!(condition, Expr::Compare(Comparison::Eq, ..))) {
         return None;
@@ -72,7 +76,10 @@ pub(super) fn build(
     let can_search_right = has_index(right, &conditions, left_width);
     conditions.iter_mut().for_each(|condition| condition.substitute_columns(&exchanged));
     // If both tables have an index, fewer searches in the larger one cost less.
-    if kind == JoinKind::Inner && (is_right_smaller || !can_search_right) && has_index(left, &conditions, right_width) {
+    if kind == JoinKind::Inner
+        && (is_right_smaller || !can_search_right)
+        && has_index(left, &conditions, right_width)
+    {
         let mut on = on.cloned();
         on.iter_mut().for_each(|on| on.substitute_columns(&exchanged));
         return Some(nested_loop(right, left, exchanged, on));

@@ -7,6 +7,7 @@ use sextant_expr::{Expr, has_leakproof_comparisons, immutable};
 use sextant_values::{Comparison, Datum, SqlType, compare};
 
 use super::access::Bound;
+use super::box_search;
 use super::element_selectivity::{self, default_selectivity};
 use super::plan_time::{assumed_value, is_point_in_time};
 use super::term::{TermKind, term};
@@ -246,7 +247,8 @@ fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
         Expr::Quantified(_) => LISTED_VALUES * EQUAL,
         Expr::SubPlan(_) => 0.5,
         _ => {
-            let sampled = element_selectivity::selectivity(filter, columns)
+            let sampled = box_search::selectivity(filter, columns)
+                .or_else(|| element_selectivity::selectivity(filter, columns))
                 .or_else(|| sampled_selectivity(filter, columns))
                 .or_else(|| default_selectivity(filter))
                 .unwrap_or(OTHER);
@@ -411,7 +413,11 @@ fn sampled_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
     asked.dedup();
     let [n] = asked[..] else { return None };
     let known = columns(n).filter(|column| !column.table.has_hidden_rows())?.statistics()?;
-    if !filter.is_immutable() || known.common.len() + known.histogram.len() < 10 {
+    // The statistics of shapes have only their outlines.
+    if !filter.is_immutable()
+        || known.ty.named_modifiers().is_some()
+        || known.common.len() + known.histogram.len() < 10
+    {
         return None;
     }
     let mut row = vec![Datum::Null; n + 1];

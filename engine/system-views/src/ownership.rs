@@ -153,5 +153,6 @@ fn initial(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
     let members = seen.view.extension_members();
     let of_members =
         members.filter_map(|member| Some(row(member.address()?, member.initial_acl.as_ref()?, "e")));
-    Ok(initial.iter().map(|(on, acl)| row(*on, acl, "i")).chain(of_members).collect())
+    let of_scripts = seen.view.initial_script_acls().into_iter().map(|(on, acl)| row(on, &acl, "e"));
+    Ok(initial.iter().map(|(on, acl)| row(*on, acl, "i")).chain(of_members).chain(of_scripts).collect())
 }

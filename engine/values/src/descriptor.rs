@@ -77,6 +77,11 @@ pub trait DataType: Any + Debug + PartialEq + Send + Sync + Sized {
         None
     }
 
+    /// Returns a small value that stands for this one in the statistics, if they keep a sample of the type in place of a histogram.
+    fn outline(&self) -> Option<Datum> {
+        None
+    }
+
     fn into_datum(self) -> Datum {
         Datum::Custom(Arc::new(self))
     }
@@ -100,6 +105,10 @@ pub trait DescribedValue: Any + Debug + Send + Sync {
     }
 
     fn json_text(&self) -> Option<SqlResult<String>> {
+        None
+    }
+
+    fn sampled_outline(&self) -> Option<Datum> {
         None
     }
 }
@@ -147,6 +156,10 @@ impl<T: DataType> DescribedValue for T {
 
     fn json_text(&self) -> Option<SqlResult<String>> {
         self.to_json()
+    }
+
+    fn sampled_outline(&self) -> Option<Datum> {
+        self.outline()
     }
 }
 

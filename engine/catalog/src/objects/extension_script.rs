@@ -81,7 +81,8 @@ impl Extension {
     /// Whether ALTER EXTENSION can move the extension to another schema.
     pub fn is_relocatable(&self) -> bool {
         // The bodies of the functions of `postgis` name its schema.
-        !matches!(self.name, "plpgsql" | "postgis") && self.script().is_none_or(|script| !script.has_own_schema)
+        !matches!(self.name, "plpgsql" | "postgis")
+            && self.script().is_none_or(|script| !script.has_own_schema)
     }
 }
 
@@ -117,7 +118,10 @@ impl CatalogSnapshot {
                 let oid = self.script_relation(extension, name)?.oid();
                 let owner = self.owner_of(ObjectAddress::Relation(oid, 0));
                 let schema = crate::quote_if_needed(self.namespace_name(self.extension_schema(extension)?)?);
-                Some((oid, condition.replace("@extowner@", &owner.to_string()).replace("@extschema@", &schema)))
+                Some((
+                    oid,
+                    condition.replace("@extowner@", &owner.to_string()).replace("@extschema@", &schema),
+                ))
             })
             .collect()
     }

@@ -1,5 +1,7 @@
 -- The members of the extension postgis that are ordinary objects. Its types and most of its functions are built in.
 
+CREATE TYPE @extschema@.geometry_dump AS (path integer[], geom @extschema@.geometry);
+
 -- Coordinate systems
 
 -- A script cannot contain INSERT.
@@ -10,17 +12,18 @@ ALTER TABLE @extschema@.spatial_ref_sys ADD PRIMARY KEY (srid), ADD CHECK (srid 
 
 -- Returns a definition that _st_transform reads, or NULL for an unknown SRID. The rows of built-in systems are only descriptions.
 CREATE FUNCTION @extschema@._postgis_srid_definition(wanted integer) RETURNS text STABLE STRICT PARALLEL SAFE LANGUAGE plpgsql AS $$
+DECLARE
+    entry record;
 BEGIN
     IF @extschema@._postgis_is_builtin_srid(wanted) THEN
         RETURN 'EPSG:' || wanted;
     END IF;
-    RETURN (
-        SELECT CASE
-            WHEN upper(s.auth_name) IN ('EPSG', 'ESRI') AND @extschema@._postgis_is_builtin_srid(s.auth_srid) THEN 'EPSG:' || s.auth_srid
-            ELSE coalesce(nullif(btrim(s.proj4text), ''), s.srtext, '')
-        END
-        FROM @extschema@.spatial_ref_sys s WHERE s.srid = wanted
-    );
+    -- A function with a static query could not be part of any index key. This way, only a key that needs the table is refused.
+    EXECUTE 'SELECT * FROM @extschema@.spatial_ref_sys WHERE srid = $1' INTO entry USING wanted;
+    RETURN CASE
+        WHEN upper(entry.auth_name) IN ('EPSG', 'ESRI') AND @extschema@._postgis_is_builtin_srid(entry.auth_srid) THEN 'EPSG:' || entry.auth_srid
+        WHEN entry.srid IS NOT NULL THEN coalesce(nullif(btrim(entry.proj4text), ''), entry.srtext, '')
+    END;
 END $$;
 
 CREATE FUNCTION @extschema@._st_transform_by_table(geom @extschema@.geometry, to_srid integer) RETURNS @extschema@.geometry

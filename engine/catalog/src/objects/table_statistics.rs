@@ -50,7 +50,8 @@ pub struct ColumnStatistics {
     pub correlation: f64,
     /// The most common values and their frequencies, most frequent first.
     pub common: Vec<(Datum, f64)>,
-    /// The sorted bounds of an equal-frequency histogram, which excludes the most common values.
+    /// The sorted bounds of an equal-frequency histogram, which excludes the most common values. For shapes, a sample of
+    /// their outlines.
     pub histogram: Vec<Datum>,
     /// For arrays, `jsonb` and `tsvector`, the distribution of the values' parts.
     pub elements: Option<ElementStatistics>,
@@ -222,6 +223,10 @@ impl TableStatistics {
             let value = |text: &String| match ty.is_enum() {
                 true => {
                     decode_value(&text.parse::<u32>().ok()?.to_le_bytes(), ty, table.layout.user_types()).ok()
+                }
+                // The outline of a shape may have another type than the modifier demands.
+                false if ty.named_modifiers().is_some() => {
+                    decode_text(text, ty.without_modifier(), &FormatContext::default()).ok()
                 }
                 false => decode_text(text, ty, &FormatContext::default()).ok(),
             };

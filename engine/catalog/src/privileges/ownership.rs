@@ -219,6 +219,29 @@ impl CatalogSnapshot {
         schemas.map(|schema| (ObjectAddress::Schema(schema), open(owner(schema)))).collect()
     }
 
+    /// Returns the ACLs that the script of `postgis` has set, which let everyone read its table and views.
+    pub fn initial_script_acls(&self) -> Vec<(ObjectAddress, Acl)> {
+        let members = crate::Extension::by_name("postgis")
+            .into_iter()
+            .flat_map(|extension| self.script_members(extension));
+        let relations = members.filter_map(|member| match member {
+            crate::ObjectId::Relation(oid) => Some(ObjectAddress::Relation(oid, 0)),
+            _ => None,
+        });
+        let readable = |on: ObjectAddress| {
+            let grantor = self.owner_of(on);
+            let mut acl = Acl::default_for(AclObjectKind::Table, grantor);
+            acl.0.push(AclItem {
+                grantee: PUBLIC_GRANTEE,
+                grantor,
+                privileges: PrivilegeSet::SELECT,
+                grant_options: PrivilegeSet::NONE,
+            });
+            (on, acl)
+        };
+        relations.map(readable).collect()
+    }
+
     /// Whether this is a system schema or the public schema, on which PUBLIC has USAGE.
     fn is_open(&self, schema: u32) -> bool {
         schema < FIRST_USER_OID && self.namespace_name(schema).is_some()

@@ -6,6 +6,8 @@ use sextant_values::{Datum, SqlType, key};
 
 /// The maximum number of most common values, and of histogram buckets.
 const TARGET: usize = 64;
+/// The number of shapes whose boxes the statistics keep.
+const OUTLINES: usize = 128;
 /// Values longer than this many bytes are counted but not stored in the statistics.
 pub(super) const LONG: usize = 128;
 
@@ -48,6 +50,7 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         histogram: Vec::new(),
         elements: super::elements::summarize(sample),
     };
+    found.histogram = outlines(&there);
     // Most common values and histograms are stored as text, and are not collected for composite types,
     // user-defined ranges or arrays.
     let is_stored = ty.is_enum() || SqlType::from_oid(ty.oid).is_some() && !ty.is_array();
@@ -86,6 +89,19 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
     let share = |group: &Group<'_>| group.count as f64 / all;
     found.common = common.iter().map(|(_, group)| (group.value.clone(), share(group))).collect();
     found.histogram = histogram(&rest);
+    found
+}
+
+/// Returns the outlines of evenly spaced values in their order, if the type has any.
+fn outlines(values: &[&Datum]) -> Vec<Datum> {
+    let spaced = values.iter().step_by(values.len().div_ceil(OUTLINES).max(1));
+    let mut found: Vec<Datum> = spaced.filter_map(|value| value.described()?.sampled_outline()).collect();
+    found.sort_by(|a, b| {
+        a.described()
+            .zip(b.described())
+            .and_then(|(a, b)| a.compare_to(b))
+            .unwrap_or(std::cmp::Ordering::Equal)
+    });
     found
 }
 

@@ -28,7 +28,8 @@ impl Fitting {
             };
             (!places.contains(&place)).then(|| places.push(place))?;
         }
-        let is_complete = declared.parameters().enumerate().all(|(n, one)| one.default.is_some() || places.contains(&n));
+        let is_complete =
+            declared.parameters().enumerate().all(|(n, one)| one.default.is_some() || places.contains(&n));
         is_complete.then_some(Fitting { declared, places })
     }
 }
@@ -51,9 +52,20 @@ impl Callable for Fitting {
     }
 }
 
+fn fitting_overloads(call: &FunctionCall) -> Vec<Fitting> {
+    extensions::declared_named(call.name.name()).iter().filter_map(|one| Fitting::new(one, call)).collect()
+}
+
+/// Returns the types to which a call of such a function coerces its written arguments.
+pub(crate) fn declared_argument_types(call: &FunctionCall, given: &[SqlType]) -> Option<Vec<SqlType>> {
+    resolve(&fitting_overloads(call), given).ok().map(|found| found.types)
+}
+
 impl Binder<'_> {
     fn has_member_named(&self, name: &str) -> bool {
-        extensions::members_named(name).iter().any(|member| self.catalog_snapshot.has_extension(member.extension.name))
+        extensions::members_named(name)
+            .iter()
+            .any(|member| self.catalog_snapshot.has_extension(member.extension.name))
     }
 
     /// Whether the name is that of a function which an installed extension declares with its parameters.
@@ -62,12 +74,19 @@ impl Binder<'_> {
     }
 
     /// Chooses the overload of such a function, and returns all its arguments in the order of its parameters.
-    pub(super) fn declared_arguments(&mut self, call: &FunctionCall, args: Vec<TypedExpr>) -> SqlResult<Vec<TypedExpr>> {
+    pub(super) fn declared_arguments(
+        &mut self,
+        call: &FunctionCall,
+        args: Vec<TypedExpr>,
+    ) -> SqlResult<Vec<TypedExpr>> {
         if call.args.windows(2).any(|pair| pair[0].name.is_some() && pair[1].name.is_none()) {
-            return Err(SqlError::new(sqlstate::SYNTAX_ERROR, "positional argument cannot follow named argument"));
+            return Err(SqlError::new(
+                sqlstate::SYNTAX_ERROR,
+                "positional argument cannot follow named argument",
+            ));
         }
         let (name, given) = (call.name.name(), args.iter().map(|arg| arg.ty).collect::<Vec<_>>());
-        let fitting: Vec<_> = extensions::declared_named(name).iter().filter_map(|one| Fitting::new(one, call)).collect();
+        let fitting = fitting_overloads(call);
         let chosen = resolve(&fitting, &given).map_err(|why| self.unresolved(name, &given, why))?;
         let Fitting { declared, places } = chosen.function;
         let mut written: Vec<_> = args.into_iter().zip(chosen.types).map(Some).collect();
@@ -75,7 +94,8 @@ impl Binder<'_> {
         for (n, (parameter, ty)) in declared.parameters().zip(declared.function.args).enumerate() {
             let default = parameter.default.flatten().map_or(Datum::Null, Datum::text);
             let place = places.iter().position(|place| *place == n);
-            let (arg, ty) = place.and_then(|at| written[at].take()).unwrap_or((constant(default, SqlType::UNKNOWN), *ty));
+            let (arg, ty) =
+                place.and_then(|at| written[at].take()).unwrap_or((constant(default, SqlType::UNKNOWN), *ty));
             // With these exact types, the call resolves to the same overload again.
             all.push(self.coerce(arg, ty, sextant_values::cast::Context::Implicit)?);
         }
@@ -84,14 +104,18 @@ impl Binder<'_> {
 
     /// Whether a call means a built-in aggregate. If an ordinary function has the same name, as with `ST_Union`, the number of
     /// arguments or the type of the last decides. Only that one is bound in advance, so that a chain of calls takes linear time.
-    pub(super) fn is_builtin_aggregate_call(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<bool> {
+    pub(super) fn is_builtin_aggregate_call(
+        &mut self,
+        call: &FunctionCall,
+        scope: &Scope,
+    ) -> SqlResult<bool> {
         let name = call.name.name();
         let overloads = aggregates::overloads(name);
         if overloads.is_empty() || extensions::members_named(name).is_empty() {
             return Ok(!overloads.is_empty());
         }
         let count = call.args.len();
-        let has_function = extensions::declared_named(name).iter().any(|one| Fitting::new(one, call).is_some());
+        let has_function = !fitting_overloads(call).is_empty();
         let last = match call.args.last() {
             _ if !self.has_member_named(name) => return Ok(false),
             Some(last) if has_function && refuse_clauses_of_aggregates(call, name).is_ok() => last,
@@ -112,8 +136,11 @@ impl Binder<'_> {
     /// Returns the error for a function that the original of an installed extension has, and that Sextant leaves out.
     pub(super) fn omitted_function(&self, name: &str) -> Option<SqlError> {
         let bare = name.rsplit('.').next()?;
-        let mut installed = extensions::SUPPORTED.iter().filter(|support| self.catalog_snapshot.has_extension(support.extension));
-        let support = installed.find(|support| support.omits(bare) && self.catalog_snapshot.routines_named(bare).is_empty())?;
+        let mut installed = extensions::SUPPORTED
+            .iter()
+            .filter(|support| self.catalog_snapshot.has_extension(support.extension));
+        let support = installed
+            .find(|support| support.omits(bare) && self.catalog_snapshot.routines_named(bare).is_empty())?;
         Some(SqlError::unsupported(format!("the function {bare} of the extension {}", support.extension)))
     }
 }

@@ -68,7 +68,7 @@ mod column_aliases;
 mod conflict;
 mod constraints;
 mod declarations;
-mod declared;
+pub(crate) mod declared;
 mod deparse_notes;
 mod deprecated;
 mod depth;

@@ -33,6 +33,9 @@ const PATH: &[(&str, ArgumentDefault)] = &[
 const STRIP_NULLS: &[(&str, ArgumentDefault)] =
     &[("target", ArgumentDefault::Required), ("strip_in_arrays", ArgumentDefault::Optional)];
 
+const GRID: &[(&str, ArgumentDefault)] =
+    &[("size", ArgumentDefault::Required), ("bounds", ArgumentDefault::Required)];
+
 /// The built-in functions that have named parameters, with each parameter's default.
 const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
     (
@@ -123,6 +126,16 @@ const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
             ("nulls_first", ArgumentDefault::Optional),
         ],
     ),
+    (
+        "st_subdivide",
+        &[
+            ("geom", ArgumentDefault::Required),
+            ("maxvertices", ArgumentDefault::Optional),
+            ("gridsize", ArgumentDefault::Optional),
+        ],
+    ),
+    ("st_squaregrid", GRID),
+    ("st_hexagongrid", GRID),
     ("json_strip_nulls", STRIP_NULLS),
     ("jsonb_strip_nulls", STRIP_NULLS),
     ("parse_ident", &[("str", ArgumentDefault::Required), ("strict", ArgumentDefault::True)]),

@@ -12,6 +12,7 @@ use super::Deparser;
 use super::relations::{ResolvedName, Source};
 use super::term::{Call, Kind, Term, has_function, types};
 use crate::bind::ResolvedType;
+use crate::bind::declared::declared_argument_types;
 
 impl Deparser<'_> {
     pub(super) fn call<'q>(&self, call: &'q FunctionCall, ty: SqlType) -> Term<'q> {
@@ -195,6 +196,7 @@ impl Deparser<'_> {
         let all = [given, &sorted].concat();
         let found = aggregates::find(name, &all).map(|found| found.types);
         let found = found.or_else(|_| WindowFunction::find(name, given).map(|found| found.types));
+        let found = found.or_else(|why| declared_argument_types(call, given).ok_or(why));
         let found = found.or_else(|_| sextant_functions::find(name, given).map(|found| found.types));
         found
             .or_else(|_| sextant_functions::find_set_returning(name, given).map(|found| found.types))

@@ -36,6 +36,8 @@ pub enum FastPath {
     SharedPlan,
     /// An index scan that passes over adjacent deleted rows in one visit to their leaf.
     DeletedRuns,
+    /// The reuse of a shape that a statement has computed from the same values before.
+    RepeatedShapes,
 }
 
 thread_local! {
@@ -58,6 +60,7 @@ impl FastPath {
         (FastPath::JoinFilters, "join_filters"),
         (FastPath::PlainInsert, "plain_insert"),
         (FastPath::RecursiveInline, "recursive_inline"),
+        (FastPath::RepeatedShapes, "repeated_shapes"),
         (FastPath::SharedPlan, "shared_plan"),
         (FastPath::VersionShortcuts, "version_shortcuts"),
     ];

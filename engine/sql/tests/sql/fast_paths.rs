@@ -86,6 +86,11 @@ const CASES: [(&str, &[&str]); 15] = [
         ],
     ),
     (
+        "repeated_shapes",
+        &["do $$ begin create extension postgis; insert into log select count(*) from generate_series(1, 3) r,
+           lateral (select from generate_series(1, 9) n where st_within(st_point(n, 0), st_buffer(st_point(0, 0), r + 0.5)) offset 0) s; end $$"],
+    ),
+    (
         "shared_plan",
         &[
             "do $$ begin for n in 1..9 loop execute format('update t set k = %s where id = %s', -n, n); end loop; end $$",

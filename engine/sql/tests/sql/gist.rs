@@ -46,8 +46,10 @@ async fn compare(c: &mut Client, rng: &mut Prng) {
     let mut any = |symbols: &[&'static str]| symbols[rng.roll(symbols.len())];
     let (range, area) =
         (format!("int4range({x}, {x} + 9)"), format!("box(point({x}, {y}), point({x} + 60, {y} + 60))"));
-    let (shape, place) =
-        (format!("st_makeenvelope({x}, {y}, {x} + 70, {y} + 70)"), format!("st_point({x} * 0.36, {y} * 0.18 - 90)::geography"));
+    let (shape, place) = (
+        format!("st_makeenvelope({x}, {y}, {x} + 70, {y} + 70)"),
+        format!("st_point({x} * 0.36, {y} * 0.18 - 90)::geography"),
+    );
     let condition = match kind {
         0 => format!("r {} {range}", any(&["&&", "@>", "<@", "=", "<<", ">>", "&<", "&>", "-|-"])),
         1 => format!("n {} {} and r @> {x}", any(&["=", "<", ">="]), y % 40),
@@ -62,7 +64,10 @@ async fn compare(c: &mut Client, rng: &mut Prng) {
         ),
         5 => format!("l {} '{}.{}'::ltree", any(&["<@", "@>", "=", "<"]), x % 5, y % 7),
         6 => format!("c {} cube(array[{x}, {y}, 0], array[{x} + 90, {y} + 90, 9])", any(&["&&", "<@", "@>"])),
-        7 => format!("g {} {shape}", any(&["&&", "~", "@", "~=", "<<", ">>", "&<", "&>", "<<|", "|>>", "&<|", "|&>"])),
+        7 => format!(
+            "g {} {shape}",
+            any(&["&&", "~", "@", "~=", "<<", ">>", "&<", "&>", "<<|", "|>>", "&<|", "|&>"])
+        ),
         8 => format!("st_{}({shape}, g)", any(&["intersects", "contains", "covers", "crosses", "touches"])),
         9 => format!("st_dwithin(g, {shape}, {})", y % 30),
         10 => format!("st_dwithin({place}, e, 600000)"),

@@ -27,8 +27,18 @@ async fn a_join_searches_the_larger_table_and_a_policy_comes_first() {
             assert_eq!(c.sql(&query).await, if condition.contains("contains") { "40" } else { "90" });
         }
     }
-    let plan = c.sql("explain select * from stops s, zones z where st_intersects(s.geom, z.geom) and s.n = 7").await;
+    let plan =
+        c.sql("explain select * from stops s, zones z where st_intersects(s.geom, z.geom) and s.n = 7").await;
     assert!(plan.contains("zones_geom"), "{plan}");
+
+    let plan =
+        c.sql("explain select * from stops where st_intersects(geom, st_makeenvelope(0, 0, 99, 24.5))").await;
+    let rows: u32 = plan
+        .split("rows=")
+        .nth(1)
+        .and_then(|rest| rest.split(' ').next()?.parse().ok())
+        .expect("an estimate");
+    assert!((2000..3000).contains(&rows), "{plan}");
 
     // The error about the SRIDs would reveal the hidden row.
     c.run(&[
@@ -64,7 +74,10 @@ async fn omissions_and_huge_shapes_are_refused() {
         ("0A000", "select st_clusterdbscan('POINT(0 0)'::geometry, 1, 1) over ()"),
         ("0A000", "create extension postgis_raster"),
         ("42883", "select st_misspelled('POINT(0 0)'::geometry)"),
-        ("54000", "select (repeat('GEOMETRYCOLLECTION(', 100000) || 'POINT(0 0)' || repeat(')', 100000))::geometry"),
+        (
+            "54000",
+            "select (repeat('GEOMETRYCOLLECTION(', 100000) || 'POINT(0 0)' || repeat(')', 100000))::geometry",
+        ),
         ("54000", "select st_segmentize('LINESTRING(0 0,1e9 0)'::geometry, 1e-3)"),
         ("54000", "select st_buffer('POINT(0 0)'::geometry, 1, 2000000000)"),
         ("XX000", "select '0102000000FFFFFFFF'::geometry"),

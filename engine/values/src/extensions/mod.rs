@@ -19,8 +19,8 @@ use sextant_resources::Lazy;
 
 use self::support::declared;
 pub use self::support::{
-    Accumulator, DeclaredFunction, ExtensionAggregate, ExtensionSupport, FunctionGroup, Parameter, SUPPORTED, Search, declared_named,
-    search_for,
+    Accumulator, DeclaredFunction, ExtensionAggregate, ExtensionSupport, FunctionGroup, Parameter, SUPPORTED,
+    Search, declared_named, search_for,
 };
 use crate::calling::{Function, ScalarBody, SetReturningFunction};
 use crate::cast::Context;
@@ -295,13 +295,20 @@ mod tests {
         let mut oids = std::collections::HashSet::new();
         let names = ALL.iter().flat_map(|extension| extension.functions).map(|function| function.name);
         let rows = ALL.iter().flat_map(|extension| extension.set_returning).map(|rows| rows.function.name);
-        let declared = SUPPORTED.iter().flat_map(|support| support.functions()).map(|(of, _)| of.function.name);
+        let declared =
+            SUPPORTED.iter().flat_map(|support| support.functions()).map(|(of, _)| of.function.name);
         let aggregates = SUPPORTED.iter().flat_map(|support| support.aggregates).map(|of| of.name);
-        for name in names.chain(rows).chain(declared).chain(aggregates).collect::<std::collections::BTreeSet<_>>() {
+        for name in
+            names.chain(rows).chain(declared).chain(aggregates).collect::<std::collections::BTreeSet<_>>()
+        {
             assert!(!SUPPORTED.iter().any(|support| support.omits(name)), "{name} is listed as omitted");
             for one in members_named(name) {
                 assert!(one.oid < 10_000 && oids.insert(one.oid), "{name} has the OID {}", one.oid);
-                assert_eq!(member(name, one.args).map(|first| first.oid), Some(one.oid), "{name} is declared twice");
+                assert_eq!(
+                    member(name, one.args).map(|first| first.oid),
+                    Some(one.oid),
+                    "{name} is declared twice"
+                );
             }
         }
     }

@@ -90,7 +90,9 @@ impl DeclaredFunction {
     pub fn parameters(&self) -> impl Iterator<Item = Parameter> + use<> {
         let written = self.parameters.split(',').map(str::trim).chain(std::iter::repeat(""));
         written.take(self.function.args.len()).map(|one| match one.split_once('=') {
-            Some((name, default)) => Parameter { name, default: Some(Some(default).filter(|text| *text != "NULL")) },
+            Some((name, default)) => {
+                Parameter { name, default: Some(Some(default).filter(|text| *text != "NULL")) }
+            }
             None => Parameter { name: one, default: None },
         })
     }

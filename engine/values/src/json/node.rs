@@ -46,7 +46,9 @@ impl<'a> Node<'a> {
             Node::Number(number) => Node::Number(number),
             Node::String(text) => Node::String(owned(text)),
             Node::Array(items) => Node::Array(items.into_iter().map(Node::into_owned).collect()),
-            Node::Object(members) => Node::Object(members.into_iter().map(|(key, value)| (owned(key), value.into_owned())).collect()),
+            Node::Object(members) => Node::Object(
+                members.into_iter().map(|(key, value)| (owned(key), value.into_owned())).collect(),
+            ),
         }
     }
 

@@ -22,7 +22,11 @@ pub fn fuzz_shapes(data: &[u8]) {
     if let [one, other] = &shapes[..]
         && one.shape.vertex_count() + other.shape.vertex_count() <= OVERLAY_VERTICES_MAX
     {
-        let _ = (planar::intersection(one, other), planar::union_all(&[one, other], -1.0), planar::make_valid(one));
+        let _ = (
+            planar::intersection(one, other),
+            planar::union_all(&[one, other], -1.0),
+            planar::make_valid(one),
+        );
     }
 }
 

@@ -16,7 +16,9 @@ fn modifier(a: &[Datum]) -> Option<Modifier> {
 }
 
 fn full_version() -> SqlResult<Datum> {
-    Ok(Datum::text(format!("POSTGIS=\"{VERSION} Sextant\" [EXTENSION] PGSQL=\"150\" GEOS=\"{GEOS_VERSION}\" PROJ=\"{PROJ_VERSION}\"")))
+    Ok(Datum::text(format!(
+        "POSTGIS=\"{VERSION} Sextant\" [EXTENSION] PGSQL=\"150\" GEOS=\"{GEOS_VERSION}\" PROJ=\"{PROJ_VERSION}\""
+    )))
 }
 
 pub(super) const FUNCTIONS: &[DeclaredFunction] = &[

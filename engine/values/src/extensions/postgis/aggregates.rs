@@ -52,7 +52,9 @@ impl Accumulator for Collected {
         };
         sextant_resources::call(
             combine as usize,
-            sextant_resources::is_large(std::iter::once(self.values.iter().map(Datum::estimated_bytes).sum())),
+            sextant_resources::is_large(std::iter::once(
+                self.values.iter().map(Datum::estimated_bytes).sum(),
+            )),
             || run(&self.values),
             || {
                 let values = self.values.clone();

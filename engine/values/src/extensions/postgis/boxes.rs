@@ -20,12 +20,20 @@ pub(super) struct SpatialBox {
 impl SpatialBox {
     pub(super) fn new(envelope: Envelope, srid: i32, is_3d: bool) -> SpatialBox {
         let corner = |at: Coord| Coord { z: if is_3d { at.z } else { 0.0 }, m: 0.0, ..at };
-        SpatialBox { envelope: Envelope { low: corner(envelope.low), high: corner(envelope.high) }, srid: if is_3d { srid } else { 0 }, is_3d }
+        SpatialBox {
+            envelope: Envelope { low: corner(envelope.low), high: corner(envelope.high) },
+            srid: if is_3d { srid } else { 0 },
+            is_3d,
+        }
     }
 
     /// Returns the box around a value, or `None` if that is empty.
     pub(super) fn around(value: &Spatial, is_3d: bool) -> SqlResult<Option<SpatialBox>> {
-        let envelope = if is_3d && value.dimensions().has_z { value.geometry()?.shape.envelope() } else { value.envelope_2d() };
+        let envelope = if is_3d && value.dimensions().has_z {
+            value.geometry()?.shape.envelope()
+        } else {
+            value.envelope_2d()
+        };
         Ok(envelope.map(|envelope| SpatialBox::new(envelope, value.srid(), is_3d)))
     }
 
@@ -41,11 +49,17 @@ impl SpatialBox {
         let shape = match (low.x == high.x, low.y == high.y, low.z == high.z) {
             _ if !self.is_3d => edit::envelope_shape(self.envelope),
             (true, true, true) => Shape::Point(Some(low)),
-            (false, true, true) | (true, false, true) | (true, true, false) => Shape::LineString(vec![low, high]),
+            (false, true, true) | (true, false, true) | (true, true, false) => {
+                Shape::LineString(vec![low, high])
+            }
             (false, false, true) => ring(corner(low, high, low), corner(high, low, low)),
             (true, false, false) => ring(corner(low, high, low), corner(low, low, high)),
             (false, true, false) => ring(corner(high, low, low), corner(low, low, high)),
-            (false, false, false) => return Err(Error::unsupported("the polyhedral surface around a box3d that has a volume").into()),
+            (false, false, false) => {
+                return Err(
+                    Error::unsupported("the polyhedral surface around a box3d that has a volume").into()
+                );
+            }
         };
         Ok(Geometry { srid: self.srid, dimensions: Dimensions { has_z: self.is_3d, has_m: false }, shape })
     }
@@ -57,8 +71,16 @@ fn in_order(Envelope { low, high }: Envelope) -> Envelope {
 
 fn parse_corners(text: &str, is_3d: bool) -> Option<Envelope> {
     let (name, rest) = text.trim().split_once('(')?;
-    let (low, high) = rest.strip_suffix(')')?.split_once(',').filter(|_| name.eq_ignore_ascii_case(if is_3d { "box3d" } else { "box" }))?;
-    let corner = |text: &str| match text.split_whitespace().take(4).map(|word| word.parse().ok()).collect::<Option<Vec<f64>>>()?[..] {
+    let (low, high) = rest
+        .strip_suffix(')')?
+        .split_once(',')
+        .filter(|_| name.eq_ignore_ascii_case(if is_3d { "box3d" } else { "box" }))?;
+    let corner = |text: &str| match text
+        .split_whitespace()
+        .take(4)
+        .map(|word| word.parse().ok())
+        .collect::<Option<Vec<f64>>>()?[..]
+    {
         [x, y] => Some(Coord::xy(x, y)),
         [x, y, z] if is_3d => Some(Coord { x, y, z, m: 0.0 }),
         _ => None,
@@ -70,14 +92,17 @@ impl DataType for SpatialBox {
     fn input(text: &str, ty: SqlType) -> SqlResult<SpatialBox> {
         let is_3d = ty.oid == SqlType::BOX3D.oid;
         let example = if is_3d { "BOX3D(xmin ymin zmin,xmax ymax zmax)" } else { "BOX(xmin ymin,xmax ymax)" };
-        let invalid = || Error::invalid(format!("{} parser - couldn't parse.  It should look like: {example}", ty.name()));
+        let invalid = || {
+            Error::invalid(format!("{} parser - couldn't parse.  It should look like: {example}", ty.name()))
+        };
         Ok(SpatialBox::new(parse_corners(text, is_3d).ok_or_else(invalid)?, 0, is_3d))
     }
 
     fn output(&self, _: &FormatContext<'_>, out: &mut String) {
         out.push_str(if self.is_3d { "BOX3D" } else { "BOX" });
         for (corner, first_separator) in [(self.envelope.low, '('), (self.envelope.high, ',')] {
-            for (n, ordinate) in corner.ordinates().into_iter().take(2 + usize::from(self.is_3d)).enumerate() {
+            for (n, ordinate) in corner.ordinates().into_iter().take(2 + usize::from(self.is_3d)).enumerate()
+            {
                 out.push(if n == 0 { first_separator } else { ' ' });
                 write_number(ordinate, 15, out);
             }
@@ -97,7 +122,9 @@ impl DataType for SpatialBox {
             let envelope = Envelope { low: corner([x, y, z]), high: corner([high_x, high_y, high_z]) };
             Some(SpatialBox::new(envelope, i32::from_be_bytes(*srid), ty.oid == SqlType::BOX3D.oid))
         };
-        parsed().ok_or_else(|| SqlError::new(crate::sqlstate::INVALID_BINARY, format!("a binary {} has 52 bytes", ty.name())))
+        parsed().ok_or_else(|| {
+            SqlError::new(crate::sqlstate::INVALID_BINARY, format!("a binary {} has 52 bytes", ty.name()))
+        })
     }
 
     fn send(&self, out: &mut BytesMut) {
@@ -138,7 +165,9 @@ fn from_corners(a: &[Datum], is_3d: bool) -> SqlResult<Datum> {
     let name = if is_3d { "BOX3D_construct" } else { "BOX2D_construct" };
     let (first, second) = pair(name, a)?;
     let corner = |point: &Spatial| match SpatialBox::around(point, true)? {
-        _ if point.kind() != Kind::Point => Err(Error::invalid(format!("{name}: arguments must be points")).into()),
+        _ if point.kind() != Kind::Point => {
+            Err(Error::invalid(format!("{name}: arguments must be points")).into())
+        }
         None => Err(Error::invalid(format!("{name}: args can not be empty points")).into()),
         Some(around) => SqlResult::Ok(around.envelope.low),
     };
@@ -153,7 +182,12 @@ fn margins(given: &[Datum]) -> Coord {
 }
 
 pub(super) fn enlarged(Envelope { low, high }: Envelope, by: Coord) -> Envelope {
-    let moved = |at: Coord, sign: f64| Coord { x: at.x + sign * by.x, y: at.y + sign * by.y, z: at.z + sign * by.z, m: at.m + sign * by.m };
+    let moved = |at: Coord, sign: f64| Coord {
+        x: at.x + sign * by.x,
+        y: at.y + sign * by.y,
+        z: at.z + sign * by.z,
+        m: at.m + sign * by.m,
+    };
     Envelope { low: moved(low, -1.0), high: moved(high, 1.0) }
 }
 
@@ -165,15 +199,20 @@ fn expand_box(a: &[Datum]) -> SqlResult<Datum> {
 fn expand_geometry(a: &[Datum]) -> SqlResult<Datum> {
     let value = spatial(&a[0])?;
     let (dimensions, srid) = (value.dimensions(), value.srid());
-    let envelope = if dimensions == Dimensions::XY { value.envelope_2d() } else { value.geometry()?.shape.envelope() };
-    let Some(Envelope { low, high }) = envelope.map(|envelope| enlarged(envelope, margins(&a[1..]))) else { return Ok(a[0].clone()) };
+    let envelope =
+        if dimensions == Dimensions::XY { value.envelope_2d() } else { value.geometry()?.shape.envelope() };
+    let Some(Envelope { low, high }) = envelope.map(|envelope| enlarged(envelope, margins(&a[1..]))) else {
+        return Ok(a[0].clone());
+    };
     let ring = vec![low, Coord { y: high.y, ..low }, high, Coord { y: low.y, ..high }, low];
     geometry(Geometry { srid, dimensions, shape: Shape::Polygon(vec![ring]) })
 }
 
 fn combine(a: &[Datum], ty: SqlType) -> SqlResult<Datum> {
-    let boxes = a.iter().filter(|one| !one.is_null()).map(|one| to_box(one, ty)).collect::<SqlResult<Vec<_>>>()?;
-    let union = boxes.iter().filter_map(|one| one.downcast::<SpatialBox>().copied()).reduce(SpatialBox::union);
+    let boxes =
+        a.iter().filter(|one| !one.is_null()).map(|one| to_box(one, ty)).collect::<SqlResult<Vec<_>>>()?;
+    let union =
+        boxes.iter().filter_map(|one| one.downcast::<SpatialBox>().copied()).reduce(SpatialBox::union);
     Ok(union.map_or(Datum::Null, SpatialBox::into_datum))
 }
 

@@ -10,7 +10,12 @@ use crate::extensions::ExtensionCast;
 use crate::geometry::Point;
 use crate::{DataType, Datum, Shape as BuiltinShape, SqlError, SqlResult, SqlType, json};
 
-const fn cast(from: SqlType, to: SqlType, context: Context, convert: fn(&Datum, SqlType) -> SqlResult<Datum>) -> ExtensionCast {
+const fn cast(
+    from: SqlType,
+    to: SqlType,
+    context: Context,
+    convert: fn(&Datum, SqlType) -> SqlResult<Datum>,
+) -> ExtensionCast {
     ExtensionCast { from, to, context, convert }
 }
 
@@ -48,17 +53,29 @@ fn point(at: &Coord) -> Point {
 fn to_builtin(datum: &Datum, to: SqlType) -> SqlResult<Datum> {
     let shape = &shape_of(datum)?.shape;
     Ok(match (shape, to.catalog_name()) {
-        (Shape::Point(_), "point") | (Shape::LineString(_), "path") | (Shape::Polygon(_), "polygon") if shape.is_empty() => Datum::Null,
+        (Shape::Point(_), "point") | (Shape::LineString(_), "path") | (Shape::Polygon(_), "polygon")
+            if shape.is_empty() =>
+        {
+            Datum::Null
+        }
         (Shape::Point(Some(at)), "point") => BuiltinShape::Point(point(at)).into_datum(),
-        (Shape::LineString(line), "path") => BuiltinShape::Path(line.iter().map(point).collect(), false).into_datum(),
-        (Shape::Polygon(rings), "polygon") => BuiltinShape::Polygon(rings.iter().take(1).flatten().map(point).collect()).into_datum(),
-        (_, name) => return Err(Error::invalid(format!("a {} cannot be cast to {name}", shape.kind().name())).into()),
+        (Shape::LineString(line), "path") => {
+            BuiltinShape::Path(line.iter().map(point).collect(), false).into_datum()
+        }
+        (Shape::Polygon(rings), "polygon") => {
+            BuiltinShape::Polygon(rings.iter().take(1).flatten().map(point).collect()).into_datum()
+        }
+        (_, name) => {
+            return Err(Error::invalid(format!("a {} cannot be cast to {name}", shape.kind().name())).into());
+        }
     })
 }
 
 fn to_builtin_box(datum: &Datum, _: SqlType) -> SqlResult<Datum> {
     let around = to_box(datum, SqlType::BOX2D)?.downcast::<SpatialBox>().map(|around| around.envelope);
-    Ok(around.map_or(Datum::Null, |around| BuiltinShape::box_from_corners(point(&around.low), point(&around.high)).into_datum()))
+    Ok(around.map_or(Datum::Null, |around| {
+        BuiltinShape::box_from_corners(point(&around.low), point(&around.high)).into_datum()
+    }))
 }
 
 pub(super) const ALL: &[ExtensionCast] = {
@@ -66,7 +83,9 @@ pub(super) const ALL: &[ExtensionCast] = {
     &[
         cast(T::GEOMETRY, T::GEOGRAPHY, Implicit, |datum, _| geography(spatial(datum)?.to_geometry()?)),
         cast(T::GEOGRAPHY, T::GEOMETRY, Explicit, |datum, _| geometry(spatial(datum)?.to_geometry()?)),
-        cast(T::TEXT, T::GEOMETRY, Implicit, |datum, to| Spatial::input(text(datum), to).map(Spatial::into_datum)),
+        cast(T::TEXT, T::GEOMETRY, Implicit, |datum, to| {
+            Spatial::input(text(datum), to).map(Spatial::into_datum)
+        }),
         cast(T::GEOMETRY, T::TEXT, Implicit, |datum, _| Ok(Datum::text(spatial(datum)?.to_hex()))),
         cast(T::BYTEA, T::GEOMETRY, Implicit, from_bytes),
         cast(T::BYTEA, T::GEOGRAPHY, Implicit, from_bytes),

@@ -35,7 +35,9 @@ fn overlapping(extent: Extent) -> Extent {
 
 fn overlap_test<const N: usize>(extents: SqlResult<Option<[Extent; N]>>, scale: f64) -> BoundsTest {
     match extents {
-        Ok(Some(extents)) => BoundsTest::Box(extents.map(|extent| overlapping(extent).map(|limit| limit * scale)).to_vec()),
+        Ok(Some(extents)) => {
+            BoundsTest::Box(extents.map(|extent| overlapping(extent).map(|limit| limit * scale)).to_vec())
+        }
         // Only another empty geometry can be the same.
         Ok(None) => BoundsTest::HasEmpty,
         Err(_) => BoundsTest::Always,
@@ -58,13 +60,21 @@ pub(super) static PLANAR: GistClass = GistClass {
     distance_operators: &["<->"],
     bounds: |value, _| bounds(Ok(planar_extents(value))),
     test: planar_test,
-    distance: |query| BoundsDistance::Box(planar_extents(query.operand).map(Vec::from).unwrap_or_default(), Norm::Euclidean),
+    distance: |query| {
+        BoundsDistance::Box(planar_extents(query.operand).map(Vec::from).unwrap_or_default(), Norm::Euclidean)
+    },
 };
 
 pub(super) static ALL_DIMENSIONS: GistClass = GistClass {
     operators: &["&&&", "&&", "~="],
     bounds: |value, _| bounds(all_extents(value)),
-    test: |query| if query.operator == "&&&" { overlap_test(all_extents(query.operand), 1.0) } else { planar_test(query) },
+    test: |query| {
+        if query.operator == "&&&" {
+            overlap_test(all_extents(query.operand), 1.0)
+        } else {
+            planar_test(query)
+        }
+    },
     ..PLANAR
 };
 
@@ -77,7 +87,12 @@ pub(super) static GEOCENTRIC: GistClass = GistClass {
     distance_operators: &["<->"],
     bounds: |value, _| bounds(on_index_sphere(value)),
     test: |query| overlap_test(geocentric_extents(query.operand), INDEX_RADIUS),
-    distance: |query| BoundsDistance::Box(on_index_sphere(query.operand).ok().flatten().map(Vec::from).unwrap_or_default(), Norm::Euclidean),
+    distance: |query| {
+        BoundsDistance::Box(
+            on_index_sphere(query.operand).ok().flatten().map(Vec::from).unwrap_or_default(),
+            Norm::Euclidean,
+        )
+    },
 };
 
 /// Returns a box that everything within a distance of a value overlaps, or NULL if that is empty.
@@ -86,8 +101,10 @@ fn search_box(a: &[Datum]) -> SqlResult<Datum> {
     let (envelope, margin) = match value.is_geography() {
         false => (value.envelope_2d(), distance),
         true => {
-            let corner = |[x, y, z]: [Extent; 3], end: usize| Coord { x: x[end], y: y[end], z: z[end], m: 0.0 };
-            let envelope = geocentric_extents(&a[0])?.map(|extents| Envelope { low: corner(extents, 0), high: corner(extents, 1) });
+            let corner =
+                |[x, y, z]: [Extent; 3], end: usize| Coord { x: x[end], y: y[end], z: z[end], m: 0.0 };
+            let envelope = geocentric_extents(&a[0])?
+                .map(|extents| Envelope { low: corner(extents, 0), high: corner(extents, 1) });
             (envelope, distance / INDEX_RADIUS)
         }
     };
@@ -118,5 +135,9 @@ pub(super) const SEARCHES: &[Search] = &[
         widening: None,
     },
     Search { functions: &["st_equals", "st_orderingequals"], operator: "~=", widening: None },
-    Search { functions: &["st_3ddwithin", "st_dfullywithin", "st_dwithin"], operator: "&&", widening: Some("_st_search_box") },
+    Search {
+        functions: &["st_3ddwithin", "st_dfullywithin", "st_dwithin"],
+        operator: "&&",
+        widening: Some("_st_search_box"),
+    },
 ];

@@ -35,7 +35,8 @@ use self::boxes::SpatialBox;
 use self::spheroid::SpheroidValue;
 use self::value::Spatial;
 use super::{
-    ClassSupport, DeclaredFunction, EMPTY, ExtensionDefinition, ExtensionSupport, FunctionGroup, OperatorClassDefinition as Class, type_names,
+    ClassSupport, DeclaredFunction, EMPTY, ExtensionDefinition, ExtensionSupport, FunctionGroup,
+    OperatorClassDefinition as Class, type_names,
 };
 use crate::{ExtensionType, SqlType};
 
@@ -55,8 +56,10 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     description: "shapes in the plane and on the Earth, with spatial indexes",
     first_oid: 7000,
     types: &[
-        ExtensionType::new::<Spatial>(SqlType::GEOMETRY, type_names!("geometry"), true).with_named_modifiers(modifier::FUNCTIONS),
-        ExtensionType::new::<Spatial>(SqlType::GEOGRAPHY, type_names!("geography"), true).with_named_modifiers(modifier::FUNCTIONS),
+        ExtensionType::new::<Spatial>(SqlType::GEOMETRY, type_names!("geometry"), true)
+            .with_named_modifiers(modifier::FUNCTIONS),
+        ExtensionType::new::<Spatial>(SqlType::GEOGRAPHY, type_names!("geography"), true)
+            .with_named_modifiers(modifier::FUNCTIONS),
         ExtensionType::new::<SpatialBox>(SqlType::BOX2D, type_names!("box2d"), false),
         ExtensionType::new::<SpatialBox>(SqlType::BOX3D, type_names!("box3d"), false),
         ExtensionType::new::<SpheroidValue>(SqlType::SPHEROID, type_names!("spheroid"), false),
@@ -79,13 +82,32 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     operator_classes: &[
         Class::new("btree", "btree_geometry_ops", SqlType::GEOMETRY, ClassSupport::OfType).by_default(),
         Class::new("hash", "hash_geometry_ops", SqlType::GEOMETRY, ClassSupport::OfType).by_default(),
-        Class::new("gist", "gist_geometry_ops_2d", SqlType::GEOMETRY, ClassSupport::Gist(&index::PLANAR)).by_default(),
-        Class::new("gist", "gist_geometry_ops_nd", SqlType::GEOMETRY, ClassSupport::Gist(&index::ALL_DIMENSIONS)),
-        Class::new("spgist", "spgist_geometry_ops_2d", SqlType::GEOMETRY, ClassSupport::Gist(&index::PLANAR)).by_default(),
-        Class::new("spgist", "spgist_geometry_ops_nd", SqlType::GEOMETRY, ClassSupport::Gist(&index::ALL_DIMENSIONS)),
+        Class::new("gist", "gist_geometry_ops_2d", SqlType::GEOMETRY, ClassSupport::Gist(&index::PLANAR))
+            .by_default(),
+        Class::new(
+            "gist",
+            "gist_geometry_ops_nd",
+            SqlType::GEOMETRY,
+            ClassSupport::Gist(&index::ALL_DIMENSIONS),
+        ),
+        Class::new("spgist", "spgist_geometry_ops_2d", SqlType::GEOMETRY, ClassSupport::Gist(&index::PLANAR))
+            .by_default(),
+        Class::new(
+            "spgist",
+            "spgist_geometry_ops_nd",
+            SqlType::GEOMETRY,
+            ClassSupport::Gist(&index::ALL_DIMENSIONS),
+        ),
         Class::new("btree", "btree_geography_ops", SqlType::GEOGRAPHY, ClassSupport::OfType).by_default(),
-        Class::new("gist", "gist_geography_ops", SqlType::GEOGRAPHY, ClassSupport::Gist(&index::GEOCENTRIC)).by_default(),
-        Class::new("spgist", "spgist_geography_ops_nd", SqlType::GEOGRAPHY, ClassSupport::Gist(&index::GEOCENTRIC)).by_default(),
+        Class::new("gist", "gist_geography_ops", SqlType::GEOGRAPHY, ClassSupport::Gist(&index::GEOCENTRIC))
+            .by_default(),
+        Class::new(
+            "spgist",
+            "spgist_geography_ops_nd",
+            SqlType::GEOGRAPHY,
+            ClassSupport::Gist(&index::GEOCENTRIC),
+        )
+        .by_default(),
     ],
     ..EMPTY
 };

@@ -9,8 +9,16 @@ use crate::descriptor::NamedModifiers;
 use crate::{SqlError, SqlResult, SqlType, sqlstate};
 
 /// The types of PostGIS that Sextant leaves out.
-const OMITTED_KINDS: [&str; 8] =
-    ["circularstring", "compoundcurve", "curvepolygon", "multicurve", "multisurface", "polyhedralsurface", "tin", "triangle"];
+const OMITTED_KINDS: [&str; 8] = [
+    "circularstring",
+    "compoundcurve",
+    "curvepolygon",
+    "multicurve",
+    "multisurface",
+    "polyhedralsurface",
+    "tin",
+    "triangle",
+];
 
 pub(super) const FUNCTIONS: NamedModifiers = NamedModifiers { parse, show };
 
@@ -37,8 +45,12 @@ fn parse(ty: SqlType, words: &[String]) -> SqlResult<i32> {
     let (name, has_m) = name.strip_suffix('m').map_or((&name[..], false), |rest| (rest, true));
     let (name, has_z) = name.strip_suffix('z').map_or((name, false), |rest| (rest, true));
     let kind = match Kind::ALL.into_iter().find(|kind| kind.name().eq_ignore_ascii_case(name)) {
-        None if OMITTED_KINDS.contains(&name) => return Err(Error::unsupported(format!("the geometry type {written}")).into()),
-        None if name != "geometry" => return Err(refused(format!("Invalid geometry type modifier: {written}"))),
+        None if OMITTED_KINDS.contains(&name) => {
+            return Err(Error::unsupported(format!("the geometry type {written}")).into());
+        }
+        None if name != "geometry" => {
+            return Err(refused(format!("Invalid geometry type modifier: {written}")));
+        }
         kind => kind,
     };
     let number = |text: &String| {
@@ -48,7 +60,11 @@ fn parse(ty: SqlType, words: &[String]) -> SqlResult<i32> {
     let mut srid = clamped_srid(srid.map_or(Ok(0), number)?.into());
     if ty.oid == SqlType::GEOGRAPHY.oid {
         srid = if srid == 0 { WGS84 } else { srid };
-        geodetic::normalize(&mut Geometry { srid, dimensions: Dimensions::XY, shape: Shape::Point(Some(Coord::default())) })?;
+        geodetic::normalize(&mut Geometry {
+            srid,
+            dimensions: Dimensions::XY,
+            shape: Shape::Point(Some(Coord::default())),
+        })?;
     }
     Ok(srid << 8 | kind.map_or(0, |kind| kind as i32) << 2 | i32::from(has_z) << 1 | i32::from(has_m))
 }
@@ -76,32 +92,56 @@ impl Modifier {
 
     pub(super) fn type_name(self) -> String {
         let suffix = |is_there, letter| if is_there { letter } else { "" };
-        [self.kind.map_or("Geometry", Kind::name), suffix(self.dimensions.has_z, "Z"), suffix(self.dimensions.has_m, "M")].concat()
+        [
+            self.kind.map_or("Geometry", Kind::name),
+            suffix(self.dimensions.has_z, "Z"),
+            suffix(self.dimensions.has_m, "M"),
+        ]
+        .concat()
     }
 
     /// Gives a value without an SRID that of the column. An empty multipoint becomes a point, as which older programs write one.
     pub(super) fn adapt(self, value: &Spatial) -> SqlResult<Option<Geometry>> {
         let lacks_srid = value.srid() == 0 && self.srid != 0;
-        let is_empty_point = self.kind == Some(Kind::Point) && value.kind() == Kind::MultiPoint && value.is_empty();
+        let is_empty_point =
+            self.kind == Some(Kind::Point) && value.kind() == Kind::MultiPoint && value.is_empty();
         if !lacks_srid && !is_empty_point {
             return Ok(None);
         }
         let Geometry { srid, dimensions, shape } = value.to_geometry()?;
-        let (srid, shape) = (if lacks_srid { self.srid } else { srid }, if is_empty_point { Shape::Point(None) } else { shape });
+        let (srid, shape) = (
+            if lacks_srid { self.srid } else { srid },
+            if is_empty_point { Shape::Point(None) } else { shape },
+        );
         Ok(Some(Geometry { srid, dimensions, shape }))
     }
 
     pub(super) fn check(self, value: &Spatial) -> SqlResult<()> {
         if self.srid != 0 && self.srid != value.srid() {
-            return Err(refused(format!("Geometry SRID ({}) does not match column SRID ({})", value.srid(), self.srid)));
+            return Err(refused(format!(
+                "Geometry SRID ({}) does not match column SRID ({})",
+                value.srid(),
+                self.srid
+            )));
         }
         if let Some(kind) = self.kind.filter(|kind| *kind != value.kind()) {
-            return Err(refused(format!("Geometry type ({}) does not match column type ({})", value.kind().name(), kind.name())));
+            return Err(refused(format!(
+                "Geometry type ({}) does not match column type ({})",
+                value.kind().name(),
+                kind.name()
+            )));
         }
         let (column, own) = (self.dimensions, value.dimensions());
-        match [("Z", column.has_z, own.has_z), ("M", column.has_m, own.has_m)].into_iter().find(|(_, column, own)| column != own) {
-            Some((letter, true, _)) => Err(refused(format!("Column has {letter} dimension but geometry does not"))),
-            Some((letter, ..)) => Err(refused(format!("Geometry has {letter} dimension but column does not"))),
+        match [("Z", column.has_z, own.has_z), ("M", column.has_m, own.has_m)]
+            .into_iter()
+            .find(|(_, column, own)| column != own)
+        {
+            Some((letter, true, _)) => {
+                Err(refused(format!("Column has {letter} dimension but geometry does not")))
+            }
+            Some((letter, ..)) => {
+                Err(refused(format!("Geometry has {letter} dimension but column does not")))
+            }
             None => Ok(()),
         }
     }

@@ -44,7 +44,9 @@ pub(super) fn all_extents(datum: &Datum) -> SqlResult<Option<[Extent; 4]>> {
             (whole.shape.envelope(), whole.dimensions.has_z, whole.dimensions.has_m)
         }
     };
-    Ok(envelope.map(extents).map(|[x, y, z, m]| [x, y, if has_z { z } else { UNBOUNDED }, if has_m { m } else { UNBOUNDED }]))
+    Ok(envelope
+        .map(extents)
+        .map(|[x, y, z, m]| [x, y, if has_z { z } else { UNBOUNDED }, if has_m { m } else { UNBOUNDED }]))
 }
 
 /// Returns the extents of a geography on the unit sphere, or those of a box.
@@ -64,8 +66,14 @@ const IS_AFTER: Test = |a, b| a[0] > b[1];
 const ENDS_NO_LATER: Test = |a, b| a[1] <= b[1];
 const STARTS_NO_EARLIER: Test = |a, b| a[0] >= b[0];
 
-fn holds_in_all<const N: usize>(a: Option<[Extent; N]>, b: Option<[Extent; N]>, test: Test) -> SqlResult<Datum> {
-    Ok(Datum::Bool(a.zip(b).is_some_and(|(a, b)| a.into_iter().zip(b).all(|(a, b)| test(rounded(a), rounded(b))))))
+fn holds_in_all<const N: usize>(
+    a: Option<[Extent; N]>,
+    b: Option<[Extent; N]>,
+    test: Test,
+) -> SqlResult<Datum> {
+    Ok(Datum::Bool(
+        a.zip(b).is_some_and(|(a, b)| a.into_iter().zip(b).all(|(a, b)| test(rounded(a), rounded(b)))),
+    ))
 }
 
 fn in_plane(a: &Datum, b: &Datum, test: Test) -> SqlResult<Datum> {

@@ -8,7 +8,10 @@ use std::sync::OnceLock;
 use bytes::BytesMut;
 use sextant_spatial::formats::{self, wkb};
 use sextant_spatial::planar::Prepared;
-use sextant_spatial::{Coord, Dimensions, Envelope, Error, ErrorKind, Geometry, Kind, NESTING_MAX, geodetic, reserve_vertices};
+use sextant_spatial::{
+    Coord, Dimensions, Envelope, Error, ErrorKind, Geometry, Kind, NESTING_MAX, Shape, geodetic,
+    reserve_vertices,
+};
 
 use super::modifier::Modifier;
 use crate::{DataType, Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate};
@@ -63,7 +66,10 @@ impl Spatial {
         let vertices = geometry.shape.vertex_count();
         reserve_vertices(vertices as f64)?;
         if geometry.shape.nesting() > NESTING_MAX {
-            return Err(Error::limit(format!("geometry collections cannot be nested more than {NESTING_MAX} deep")).into());
+            return Err(Error::limit(format!(
+                "geometry collections cannot be nested more than {NESTING_MAX} deep"
+            ))
+            .into());
         }
         geometry.srid = clamped_srid(geometry.srid.into());
         let mut stored = Vec::with_capacity(BOX_BYTES + 24 + vertices * 8 * geometry.dimensions.count());
@@ -75,7 +81,8 @@ impl Spatial {
             None => stored.push(flags),
         }
         wkb::write(&geometry, wkb::Dialect::Extended, wkb::ByteOrder::Little, &mut stored);
-        Spatial::from_stored(stored.into()).ok_or_else(|| SqlError::internal("a geometry was encoded wrongly"))
+        Spatial::from_stored(stored.into())
+            .ok_or_else(|| SqlError::internal("a geometry was encoded wrongly"))
     }
 
     fn from_stored(stored: Box<[u8]>) -> Option<Spatial> {
@@ -91,9 +98,17 @@ impl Spatial {
             Kind::Point => first_numbers(ewkb.get(header.len..)?)
                 .filter(|at| !(at.x.is_nan() && at.y.is_nan()))
                 .map(|at| Envelope { low: at, high: at }),
-            _ => first_numbers(corners).and_then(|low| Some(Envelope { low, high: first_numbers(&corners[16..])? })),
+            _ => first_numbers(corners)
+                .and_then(|low| Some(Envelope { low, high: first_numbers(&corners[16..])? })),
         };
-        Some(Spatial { stored, header, envelope, decoded: OnceLock::new(), prepared: OnceLock::new(), geodetic: OnceLock::new() })
+        Some(Spatial {
+            stored,
+            header,
+            envelope,
+            decoded: OnceLock::new(),
+            prepared: OnceLock::new(),
+            geodetic: OnceLock::new(),
+        })
     }
 
     /// Creates a `geography`. An unknown SRID becomes 4326, and coordinates are moved into their ranges.
@@ -106,7 +121,11 @@ impl Spatial {
     }
 
     fn of_type(geometry: Geometry, ty: SqlType) -> SqlResult<Spatial> {
-        let value = if ty.oid == SqlType::GEOGRAPHY.oid { Spatial::new_geography(geometry) } else { Spatial::new(geometry, 0) }?;
+        let value = if ty.oid == SqlType::GEOGRAPHY.oid {
+            Spatial::new_geography(geometry)
+        } else {
+            Spatial::new(geometry, 0)
+        }?;
         Ok(value.adapted_to(ty)?.unwrap_or(value))
     }
 
@@ -251,6 +270,17 @@ impl DataType for Spatial {
         adapted.map(|geometry| Spatial::new(geometry, self.stored[0] & IS_GEOGRAPHY)).transpose()
     }
 
+    /// The diagonal of the box. It has this value's type and SRID, but may not satisfy the column's other modifiers.
+    fn outline(&self) -> Option<Datum> {
+        let shape = match self.envelope {
+            None => Shape::Point(None),
+            Some(Envelope { low, high }) if low == high => Shape::Point(Some(low)),
+            Some(Envelope { low, high }) => Shape::LineString(vec![low, high]),
+        };
+        let outline = Geometry { srid: self.srid(), dimensions: Dimensions::XY, shape };
+        Spatial::new(outline, self.stored[0] & IS_GEOGRAPHY).ok().map(Spatial::into_datum)
+    }
+
     fn to_json(&self) -> Option<SqlResult<String>> {
         (!self.is_geography()).then(|| super::output::json_of(self.geometry()?))
     }
@@ -282,7 +312,12 @@ pub(super) fn check_same_srid(function: &str, one: &Spatial, other: &Spatial) ->
         return Ok(());
     }
     let describe = |value: &Spatial| format!("({}, {})", value.kind().name(), value.srid());
-    Err(Error::invalid(format!("{function}: Operation on mixed SRID geometries {} != {}", describe(one), describe(other))).into())
+    Err(Error::invalid(format!(
+        "{function}: Operation on mixed SRID geometries {} != {}",
+        describe(one),
+        describe(other)
+    ))
+    .into())
 }
 
 /// Returns a result of the type `geometry`.
