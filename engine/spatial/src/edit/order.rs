@@ -43,9 +43,10 @@ pub fn force_clockwise(shape: &mut Shape) {
     });
 }
 
-/// Puts vertices, rings and members into a canonical order. As in PostGIS, M is lost.
+/// Puts vertices, rings and members into a canonical order. As in PostGIS, M is lost, and so is the Z of an empty shape.
 pub fn normalize(geometry: &mut Geometry) {
     geometry.dimensions.has_m = false;
+    geometry.dimensions.has_z &= !geometry.shape.is_empty();
     geometry.shape.for_each_vertex_mut(&mut |at| at.m = 0.0);
     change_paths(&mut geometry.shape, &mut normalize_path);
     sort_members(&mut geometry.shape);

@@ -73,13 +73,20 @@ pub fn extract(shape: Shape, type_number: i64) -> Result<Shape> {
 
 /// Returns the simplest form of a shape: one single shape or multi-shape for each dimension.
 #[must_use]
-pub fn homogenize(shape: Shape) -> Shape {
+pub fn homogenize(mut shape: Shape) -> Shape {
+    fn drop_empty_groups(shape: &mut Shape) {
+        if let Shape::Collection(all) = shape {
+            all.retain(|one| one.kind() <= Kind::Polygon || !one.is_empty());
+            all.iter_mut().for_each(drop_empty_groups);
+        }
+    }
     fn joined(members: Vec<Shape>) -> Shape {
         <[Shape; 1]>::try_from(members).map_or_else(Shape::collect, |[only]| only)
     }
     if shape.is_empty() {
         return Shape::empty(shape.kind());
     }
+    drop_empty_groups(&mut shape);
     joined(singles_by_dimension(shape).into_iter().filter(|group| !group.is_empty()).map(joined).collect())
 }
 
@@ -101,6 +108,7 @@ pub fn boundary(shape: Shape) -> Shape {
 
 /// Returns the points at which an odd number of lines end. Ends that differ in Z or M are different points.
 fn unpaired_ends(lines: &[Vec<Coord>]) -> Shape {
+    let key_of = |end: Coord| end.ordinates().map(|value| (value + 0.0).to_bits());
     let mut ends: Vec<Option<Coord>> = Vec::new();
     let mut positions: HashMap<[u64; 4], usize> = HashMap::new();
     for (first, last) in lines.iter().filter_map(|line| line.first().zip(line.last())) {
@@ -109,16 +117,18 @@ fn unpaired_ends(lines: &[Vec<Coord>]) -> Shape {
             continue;
         }
         for end in [first, last] {
-            let key = end.ordinates().map(|value| (value + 0.0).to_bits());
+            let key = key_of(*end);
             if let Some(position) = positions.remove(&key) {
-                ends[position] = None;
+                // As in PostGIS, the last end takes the place of one that is paired.
+                ends.swap_remove(position);
+                positions
+                    .extend(ends.get(position).copied().flatten().map(|moved| (key_of(moved), position)));
             } else {
                 positions.insert(key, ends.len());
                 ends.push(Some(*end));
             }
         }
     }
-    ends.retain(Option::is_some);
     Shape::MultiPoint(ends)
 }
 

@@ -185,7 +185,7 @@ impl<'o> Writer<'o> {
         contents: &dyn Fn(&mut String),
     ) {
         let attributes = [crs, &self.id].concat();
-        if is_empty {
+        if is_empty && self.options.language != Language::Kml {
             self.empty_element(name, &attributes, out)
         } else {
             self.element(name, &attributes, out, contents)

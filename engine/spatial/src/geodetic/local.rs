@@ -31,7 +31,7 @@ fn unprojected(geometry: Geometry, plane: &System) -> Result<Geometry> {
 fn projection_for(geometries: &[&Geometry]) -> Result<System> {
     let mut all: Option<Bounds> = None;
     for geometry in geometries {
-        all = all.into_iter().chain(Prepared::new(geometry)?.bounds().map(Bounds)).reduce(Bounds::union);
+        all = all.into_iter().chain(Prepared::new(geometry)?.tight_bounds()).reduce(Bounds::union);
     }
     System::parse(&format!("{} +datum=WGS84", all.map_or_else(|| "+proj=merc".to_owned(), projection_around)))
 }

@@ -147,12 +147,21 @@ impl Prepared {
         Ok(Prepared(Content::Indexed(indexed)))
     }
 
-    /// Returns the geocentric box on the unit sphere: the least and the greatest X, Y and Z. An empty shape has none.
+    /// Returns the geocentric box on the unit sphere: the least and the greatest X, Y and Z. An empty shape has none. The box has a
+    /// margin, so that those of shapes that meet within the tolerance overlap, as at a pole or on the date line.
     #[must_use]
     pub fn bounds(&self) -> Option<[[f64; 2]; 3]> {
+        Some(
+            self.tight_bounds()?
+                .0
+                .map(|[low, high]| [(low - TOLERANCE).max(-1.0), (high + TOLERANCE).min(1.0)]),
+        )
+    }
+
+    pub(super) fn tight_bounds(&self) -> Option<Bounds> {
         match &self.0 {
             Content::Empty => None,
-            Content::Point { bounds, .. } | Content::Indexed(Indexed { bounds, .. }) => Some(bounds.0),
+            Content::Point { bounds, .. } | Content::Indexed(Indexed { bounds, .. }) => Some(*bounds),
         }
     }
 

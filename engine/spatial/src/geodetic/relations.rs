@@ -18,7 +18,7 @@ fn chord_of(angle: f64) -> f64 {
 
 /// Returns the nearest points of two shapes, if their chord is at most `limit`, or any points whose chord is at most `sufficient`.
 fn nearest(one: &Prepared, other: &Prepared, limit: f64, sufficient: f64) -> Option<(Vector, Vector)> {
-    if Bounds(one.bounds()?).gap(&Bounds(other.bounds()?)) > limit + TOLERANCE {
+    if one.tight_bounds()?.gap(&other.tight_bounds()?) > limit + TOLERANCE {
         return None;
     }
     for (outer, inner) in [(one, other), (other, one)].into_iter().filter(|(outer, _)| outer.has_polygons()) {

@@ -51,7 +51,10 @@ fn centre_of_mass(shape: &Shape) -> Option<Coord> {
 
 #[must_use]
 pub fn centroid(input: &Geometry) -> Geometry {
-    input.with_flat_shape(Shape::Point(centre_of_mass(&input.shape)))
+    match centre_of_mass(&input.shape) {
+        None => input.with_shape(Shape::Point(None)),
+        centre => input.with_flat_shape(Shape::Point(centre)),
+    }
 }
 
 /// Returns the width and the middle of the widest stretch of a polygon on a horizontal line near its centre.
@@ -76,6 +79,9 @@ pub(super) fn widest_stretch(rings: &[Vec<Coord>]) -> (f64, Coord) {
 
 /// Returns a point within a polygon, or else the vertex nearest to the centroid, preferring the inner vertices of lines.
 pub fn point_on_surface(input: &Geometry) -> Result<Geometry> {
+    if input.shape.is_empty() {
+        return Ok(input.with_shape(Shape::Point(None)));
+    }
     check_coordinates(&input.shape)?;
     let Parts { points, lines, polygons } = Parts::of(&input.shape);
     let stretches = polygons.iter().map(|rings| widest_stretch(rings));

@@ -36,22 +36,27 @@ fn farthest_of_segments([a, b]: [Coord; 2], [c, d]: [Coord; 2]) -> [Coord; 2] {
 
 /// Returns the chosen points of the two edges for which they cost least.
 pub(super) fn best_points(
-    [one, other]: [&Prepared; 2],
+    [one, other]: [&EdgeIndex; 2],
     choose: Choice,
     cost: fn([Coord; 2]) -> f64,
     bound: fn(&Bounds, &Bounds) -> f64,
     enough: f64,
-) -> Result<Option<[Coord; 2]>> {
-    let (one, other) = (one.index()?, other.index()?);
+) -> Option<[Coord; 2]> {
     let points = |i: usize, j: usize| choose(one.edges[i].ends(), other.edges[j].ends());
     let best = one.tree.best_pair(&other.tree, &Goal { bound, cost: &|i, j| cost(points(i, j)), enough });
-    Ok(best.map(|best| points(best.items.0, best.items.1)))
+    best.map(|best| points(best.items.0, best.items.1))
 }
 
 fn points_within(one: &Prepared, other: &Prepared, enough: f64) -> Result<Option<[Coord; 2]>> {
     match start_within(one, other).or_else(|| start_within(other, one)) {
         Some(at) => Ok(Some([at; 2])),
-        None => best_points([one, other], nearest_of_segments, span, Bounds::least_distance, enough),
+        None => Ok(best_points(
+            [one.index()?, other.index()?],
+            nearest_of_segments,
+            span,
+            Bounds::least_distance,
+            enough,
+        )),
     }
 }
 
@@ -70,7 +75,8 @@ pub fn is_within_distance(one: &Prepared, other: &Prepared, limit: f64) -> Resul
 
 pub fn farthest_points(one: &Prepared, other: &Prepared) -> Result<Option<[Coord; 2]>> {
     let bound = |a: &Bounds, b: &Bounds| -a.greatest_distance(b);
-    best_points([one, other], farthest_of_segments, |points| -span(points), bound, f64::NEG_INFINITY)
+    let indexes = [one.index()?, other.index()?];
+    Ok(best_points(indexes, farthest_of_segments, |points| -span(points), bound, f64::NEG_INFINITY))
 }
 
 /// Adds vertices to a path that divide each segment into parts of about this fraction.

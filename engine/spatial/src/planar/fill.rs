@@ -173,10 +173,11 @@ pub(super) fn box_ring(Envelope { low, high }: Envelope) -> Vec<Coord> {
         .to_vec()
 }
 
-/// Returns the parts of polygons within a box, as valid polygons with integer coordinates and clockwise shells.
+/// Returns the parts of polygons within a box, as valid polygons with integer coordinates and clockwise shells. As in
+/// PostGIS, what an even number of rings surround is outside.
 pub fn clip_to_grid(polygons: &[Vec<Vec<Coord>>], bounds: Envelope) -> Result<Vec<Vec<Vec<Coord>>>> {
     let (rings, frame) = (untangled_rings(polygons)?, [box_ring(bounds)]);
-    let fill = Fill { rings: [&rings, &frame], operation: Operation::Intersection, rule: FillRule::NonZero };
+    let fill = Fill { rings: [&rings, &frame], operation: Operation::Intersection, rule: FillRule::EvenOdd };
     check_coordinate(bounds.low).and(check_coordinate(bounds.high))?;
     let unit = Grid { cells_per_unit: 1.0 };
     let is_far = |at: &Coord| at.x.abs().max(at.y.abs()) >= 2.0_f64.powi(COARSE_BITS);

@@ -5,7 +5,7 @@ use sextant_resources::checkpoint_after;
 use super::edges::Windings;
 use super::segment::{Meeting, distance_to_segment, meeting};
 use super::tree::{Bounds, Tree};
-use super::{Location, check_coordinates, without_m};
+use super::{Location, Parts, check_coordinates, without_m};
 use crate::{Coord, Error, Geometry, Result, Shape};
 
 /// All paths of a shape while they are simplified.
@@ -133,9 +133,13 @@ pub fn simplify_preserving_topology(input: &Geometry, tolerance: f64) -> Result<
         *path = network.simplify(start, end - 1, least);
         start = end;
     });
-    // As in PostGIS, a multi-shape with one member becomes that member.
-    if shape.kind() != crate::Kind::Collection {
-        shape = super::Parts::of(&shape).into_shape(shape.kind());
+    Ok(without_m(input, unwrapped(shape)))
+}
+
+/// As in PostGIS, a multi-shape with one member becomes that member.
+fn unwrapped(shape: Shape) -> Shape {
+    match shape {
+        Shape::Collection(all) => Shape::Collection(all.into_iter().map(unwrapped).collect()),
+        _ => Parts::of(&shape).into_shape(shape.kind()),
     }
-    Ok(without_m(input, shape))
 }

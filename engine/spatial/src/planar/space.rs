@@ -1,12 +1,12 @@
 //! Distances in three dimensions.
 
-use sextant_resources::checkpoint;
+use sextant_resources::{checkpoint, reserve};
 
 use super::distance::best_points;
-use super::edges::{EdgeIndex, EdgeList};
+use super::edges::{Edge, EdgeIndex, EdgeList};
 use super::tree::Bounds;
-use super::{Location, Parts, Prepared, distance};
-use crate::{Coord, Result};
+use super::{Location, Parts, Prepared, check_coordinates, distance};
+use crate::{Coord, Result, Shape};
 
 fn dot_3d([a, b]: [Coord; 2], [c, d]: [Coord; 2]) -> f64 {
     (b.x - a.x) * (d.x - c.x) + (b.y - a.y) * (d.y - c.y) + (b.z - a.z) * (d.z - c.z)
@@ -36,17 +36,33 @@ fn nearest_of_segments_3d(one: [Coord; 2], other: [Coord; 2]) -> [Coord; 2] {
     ends.fold(inner, |best, next| if span_3d(next) < span_3d(best) { next } else { best })
 }
 
+/// Unlike the index of a prepared shape, this one has the vertical edges.
+fn edges_in_space(shape: &Shape) -> Result<EdgeIndex> {
+    check_coordinates(shape)?;
+    reserve(shape.vertex_count() * size_of::<Edge>());
+    let mut list = EdgeList::default();
+    shape.for_each_path(&mut |path| {
+        checkpoint();
+        let ends = path.iter().zip(path.iter().skip(usize::from(path.len() > 1)));
+        list.edges.extend(ends.map(|(&from, &to)| Edge { from, to, path: 0, winding: 0 }));
+    });
+    Ok(list.indexed())
+}
+
 /// Returns the distance in space. A shape without Z extends over all heights.
 pub fn distance_3d(one: &Prepared, other: &Prepared) -> Result<Option<f64>> {
     if !(one.geometry().dimensions.has_z && other.geometry().dimensions.has_z) {
         return distance(one, other);
     }
-    let points = best_points([one, other], nearest_of_segments_3d, span_3d, Bounds::least_distance, 0.0)?;
+    let indexes = [edges_in_space(&one.geometry().shape)?, edges_in_space(&other.geometry().shape)?];
+    let points =
+        best_points(indexes.each_ref(), nearest_of_segments_3d, span_3d, Bounds::least_distance, 0.0);
     let Some(mut least) = points.map(span_3d) else { return Ok(None) };
-    for (own, theirs) in [(one, other), (other, one)].into_iter().filter(|(own, _)| own.dimension == Some(2))
+    for (own, theirs) in
+        [(one, &indexes[1]), (other, &indexes[0])].into_iter().filter(|(own, _)| own.dimension == Some(2))
     {
         for rings in &Parts::of(&own.geometry().shape).polygons {
-            least = distance_from_interior(rings, theirs.index()?, least);
+            least = distance_from_interior(rings, theirs, least);
         }
     }
     Ok(Some(least))

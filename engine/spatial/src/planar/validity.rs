@@ -140,7 +140,7 @@ impl Area {
                 Meeting::Touch(at) => {
                     let (corner, [before, _, after]) = (self.corner(i, at), self.corner(j, at));
                     let is_left = is_left_of_corner(corner, before);
-                    if one.path == other.path && is_left != (one.winding > 0) {
+                    if one.path == other.path && is_left == (one.winding > 0) {
                         touches.cut = touches.cut.or(defect(DISCONNECTED, at));
                     } else if self.shells[one.path] == self.shells[other.path] {
                         [one.path, other.path]

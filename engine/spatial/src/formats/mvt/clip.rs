@@ -125,10 +125,7 @@ fn shorten(ring: &mut Vec<Coord>, window: Envelope) {
             _ => kept.push(next),
         }
     }
-    // The overlay takes a ring's direction from its area, whose sign a shortcut can change.
-    if kept.len() < 4 || (planar::signed_area(&kept) > 0.0) == (planar::signed_area(ring) > 0.0) {
-        *ring = kept;
-    }
+    *ring = kept;
 }
 
 fn cross(a: Coord, b: Coord, c: Coord) -> f64 {

@@ -39,8 +39,11 @@ fn collecting(combine: Combine) -> Box<dyn Accumulator> {
 
 impl Accumulator for Collected {
     fn add(&mut self, args: &[Datum], _: &CallContext<'_>) -> SqlResult<usize> {
+        if args[0].is_null() {
+            return Ok(0);
+        }
         self.values.push(args[0].clone());
-        self.grid_size = args.get(1).map_or(self.grid_size, float);
+        self.grid_size = args.get(1).filter(|size| !size.is_null()).map_or(self.grid_size, float);
         Ok(size_of::<Datum>() + args[0].heap_bytes())
     }
 
@@ -76,7 +79,7 @@ pub(super) const ALL: &[ExtensionAggregate] = &[
     function!("st_extent", [GEOMETRY] -> BOX2D, || Box::new(Extent(None))),
     function!("st_3dextent", [GEOMETRY] -> BOX3D, || Box::new(Extent(None))),
     function!("st_union", [GEOMETRY] -> GEOMETRY, union),
-    function!("st_union", [GEOMETRY, FLOAT8] -> GEOMETRY, union),
+    function!(nullable "st_union", [GEOMETRY, FLOAT8] -> GEOMETRY, union),
     function!("st_memunion", [GEOMETRY] -> GEOMETRY, union),
     function!("st_collect", [GEOMETRY] -> GEOMETRY, collect),
     function!("st_memcollect", [GEOMETRY] -> GEOMETRY, collect),

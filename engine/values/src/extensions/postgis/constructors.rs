@@ -39,6 +39,9 @@ pub(super) const FUNCTIONS: &[DeclaredFunction] = &[
     }),
     declared!("", "st_makepolygon", [GEOMETRY] -> GEOMETRY, |_, a| geometry(polygon(&a[0], Vec::new())?)),
     declared!("", "st_makepolygon", [GEOMETRY, GEOMETRY_ARRAY] -> GEOMETRY, |_, a| {
+        if let Some(hole) = a[1].as_array().and_then(|holes| holes.items.iter().position(Datum::is_null)) {
+            return Err(Error::invalid(format!("Hole {hole} is not a line")).into());
+        }
         geometry(polygon(&a[0], elements(&a[1])?)?)
     }),
     declared!("", "st_polygon", [GEOMETRY, INT4] -> GEOMETRY, |_, a| {

@@ -298,5 +298,5 @@ fn measure_at(args: &[Datum]) -> SqlResult<Datum> {
             Error::invalid("ST_InterpolatePoint only accepts geometries that have an M dimension").into()
         );
     }
-    Ok(nullable_float(nearest.map(|(_, at)| at.m)))
+    Ok(Datum::Float8(nearest.ok_or_else(|| Error::invalid("Input geometry is empty"))?.1.m))
 }

@@ -1,10 +1,10 @@
 //! The measures and predicates of `geography`, and the functions that measure a `geometry` on a spheroid.
 
 use sextant_spatial::geodetic::{self, Prepared, Spheroid};
-use sextant_spatial::{Coord, Error, Geometry, Kind, Shape};
+use sextant_spatial::{Coord, Error, Kind, Shape};
 
 use super::spheroid::SpheroidValue;
-use super::value::{Spatial, check_same_srid, clamped_srid, geography, pair, shape_of, spatial};
+use super::value::{Spatial, check_same_srid, geography, pair, shape_of, spatial};
 use crate::calling::args::{float, int, text};
 use crate::extensions::{DeclaredFunction, declared};
 use crate::{Datum, SqlResult};
@@ -55,10 +55,6 @@ pub(super) const FUNCTIONS: &[DeclaredFunction] = &[
         geography(geodetic::intersection(shape_of(&a[0])?, shape_of(&a[1])?)?)
     })
     .costly(),
-    declared!("geog", "st_srid", [GEOGRAPHY] -> INT4, |_, a| Ok(Datum::Int4(spatial(&a[0])?.srid()))),
-    declared!("geog, srid", "st_setsrid", [GEOGRAPHY, INT4] -> GEOGRAPHY, |_, a| {
-        geography(Geometry { srid: clamped_srid(int(&a[1])), ..spatial(&a[0])?.to_geometry()? })
-    }),
     declared!("geom1, geom2", "st_distancesphere", [GEOMETRY, GEOMETRY] -> FLOAT8, |_, a| {
         distance(&[as_geography(&a[0])?, as_geography(&a[1])?], false)
     })

@@ -80,7 +80,8 @@ pub(super) fn json_of(geometry: &Geometry) -> SqlResult<String> {
 
 fn geojson_text(value: &Datum, decimals: i32, options: i32) -> SqlResult<String> {
     let geometry = shape_of(value)?;
-    let srid = geometry.srid;
+    let (srid, decimals) =
+        (geometry.srid, if spatial(value)?.is_geography() { decimals.max(0) } else { decimals });
     let has_crs = options & (GEOJSON_SHORT_CRS | GEOJSON_LONG_CRS) != 0
         || (options & GEOJSON_CRS_UNLESS_WGS84 != 0 && srid != WGS84);
     let unknown = || Error::invalid(format!("SRID {srid} unknown in spatial_ref_sys table"));
@@ -129,7 +130,7 @@ fn as_gml(version: Option<i64>, a: &[Datum]) -> SqlResult<Datum> {
         return Ok(Datum::Null);
     }
     let (value, flags) = (spatial(&a[0])?, int_or(a, 2, 0));
-    if value.is_geography() && flags & (GML_PLAIN_LINES | GML_UNUSED | GML_BOX) != 0 {
+    if value.is_geography() && flags & (GML_PLAIN_LINES | GML_UNUSED | GML_LATITUDE_FIRST | GML_BOX) != 0 {
         let message = format!(
             "Options {flags} passed to ST_AsGML(geography) but are only applicable to ST_AsGML(geometry)"
         );
