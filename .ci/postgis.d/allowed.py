@@ -1,20 +1,27 @@
 """The differences from PostGIS 3.3 that are allowed, each with its reason."""
 
+import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
+import sphere
 from calls import Call
-from compare import Difference, is_panic
-from geometry import Shape
-from servers import Row, Server
+from compare import NUMBER, Difference, differences, is_close, is_panic, measure
+from evidence import Case, plain
+from geometry import COLLECTION, LINE, MULTILINE, POINT, Shape
+from servers import CRASH, Answer, Row, Server
+
+PREDICATES = r"_?st_(intersects|disjoint|contains|containsproperly|within|covers|coveredby|equals|touches|crosses|overlaps|relate)"
+OVERLAYS = r"st_(intersection|(sym|symmetric)?difference|(unary|mem)?union)"
+PLANAR = r"( aggregate)?\((geometry|text)"
 
 
 @dataclass(frozen=True)
 class Rule:
     signatures: str
     reason: str
-    applies: Callable[[Difference, Server], bool]
+    applies: Callable[[Case], object]
 
 
 def crashes_postgis(call: Call, row: Row) -> bool:
@@ -23,15 +30,193 @@ def crashes_postgis(call: Call, row: Row) -> bool:
         return True
     has_empty_member = any(item.has_empty_member() if isinstance(item, Shape) else "EMPTY" in str(item) for item in row)
     return has_empty_member and bool(
-        re.match(r"st_(assvg|asgml|removerepeatedpoints|node|union agg|(centroid|covers|coveredby)\(geography)", str(call))
+        re.match(r"st_(assvg|asgml|removerepeatedpoints|node|(unary|mem)?union( |\(geometry[^,])|unaryunion|hausdorff|issimple|(centroid|covers|coveredby)\(geography)", str(call))
     )
 
 
-RULES: list[Rule] = []
+def is_resolved_by(case: Case, change: Callable[[Shape], Shape]) -> bool:
+    """Tells whether PostGIS gives Sextant's answer for simpler input, or one whose difference is allowed."""
+    other = case.with_input(change)
+    if other is None:
+        return False
+    return all(reason_for(rest, case.postgis) for rest in differences(case.postgis, case.call, [other.row], [other.ours], [other.theirs]))
+
+
+def arc_error(case: Case) -> float:
+    """Returns how far two buffers can be apart that replace arcs with chords. GEOS also simplifies its input by 1 % of the radius."""
+    given = re.fullmatch(r"(?:quad_segs=)?(\d+)", str(case.row[-1])) if case.row[2:] else None
+    return abs(float(str(case.row[1]))) * (1.02 - math.cos(math.pi * 3 / 8 / int(given[1] if given else 8))) + 1e-9
+
+
+def has_only_2d(case: Case) -> bool:
+    return any("Z" not in shape.extra for shape in case.shapes)
+
+
+def numbers(answer: Answer) -> list[float]:
+    return [float(number) for number in NUMBER.findall(str(answer).removeprefix("BOX3D"))]
+
+
+def is_noded(case: Case) -> bool:
+    chains = [chain for chain in case.all_input().all_chains() if len(chain) > 1]
+    lines = tuple(Shape(LINE, "", 0, (chain,)) for chain in chains)
+    return case.is_true("ST_IsSimple(a0)", Shape(MULTILINE, "", 0, members=lines))
+
+
+def is_whole_subdivision(case: Case) -> bool:
+    if not isinstance(case.ours, str) or case.has_grid():
+        return False
+    ours, whole = measure(case.postgis, [case.ours, "{" + plain(case.shapes[0]).hex + "}"])
+    return ours.match(whole)
+
+
+def is_integral(case: Case) -> bool:
+    return all(at[0].is_integer() for shape in case.shapes for at in shape.vertices())
+
+
+RULES = [
+    Rule("", "PostGIS crashes", lambda case: case.theirs == CRASH),
+    Rule(
+        "",
+        "the results differ only in empty members",
+        lambda case: case.answers_agree_after(Shape.without_empty_members),
+    ),
+    Rule(
+        "",
+        "PostGIS mishandles empty members, and agrees without them",
+        lambda case: is_resolved_by(case, Shape.without_empty_members),
+    ),
+    Rule(
+        "",
+        "PostGIS fails to assemble its own result with Z or M, and agrees without them",
+        lambda case: case.they_say("mixed dimension|Dimensions mismatch") and is_resolved_by(case, Shape.flat),
+    ),
+    Rule(
+        rf"{PREDICATES}|{OVERLAYS}|_?st_(buffer|3d(dist|dwithin|inter)|\w*distance|dwithin|closest|shortest|convexhull|clipbybox|subdivide|split"
+        r"|asmvtgeom|pointonsurface|simplifypreserve|orientedenv|buildarea|polygonize|dfully|longest|minimumb|normalize)|<->|geo\w+_distance",
+        "the result for an invalid shape is not defined",
+        Case.has_invalid_input,
+    ),
+    Rule(PREDICATES + PLANAR, "rational arithmetic confirms Sextant's relation", Case.is_exact_relation),
+    Rule(OVERLAYS + PLANAR, "rational arithmetic confirms the area and length of Sextant's overlay", Case.is_exact_overlay),
+    Rule(
+        r"(st_(intersects|covers|coveredby|dwithin|distance)|<->|geography_distance_knn)\(geography|st_distancespher",
+        "plain spherical geometry confirms Sextant's predicate or distance",
+        Case.is_true_on_sphere,
+    ),
+    Rule(
+        r"st_area\(geography,boolean",
+        "PostGIS loses digits in areas on the sphere, and a sum of triangles confirms Sextant's",
+        lambda case: case.row[1] == "f" and is_close(float(str(case.ours)), sphere.area(case.shapes[0]), 1e-7),
+    ),
+    Rule(
+        r"(geometry::)?box|geometry_|[&<>|~@#=]+\(|st_(envelope|expand|(3d)?extent|boundingdiagonal|combinebbox|tileenvelope|\w+grid)",
+        "PostGIS's box of a polygon leaves out the holes, even where they pass the shell",
+        Case.has_hole_beyond_shell,
+    ),
+    Rule(
+        r"[<>]=?\(|geo\w+_cmp",
+        "unequal shapes sort along another space-filling curve",
+        lambda case: case.both_answer() and case.shapes[0] != case.shapes[1] and "0" not in (case.ours, case.theirs),
+    ),
+    Rule(r"<>\(", "PostGIS 3.3 lacks the operator", lambda case: case.they_say("not unique")),
+    Rule(r"geometry\(box3d|box3d::geometry", "polyhedral surfaces are left out", lambda case: case.we_say("polyhedral")),
+    Rule(
+        r"st_(addpoint|scale|snaptogrid|linelocatepoint|interpolatepoint)\(",
+        "PostGIS reads uninitialised memory for an empty point",
+        lambda case: any(shape.kind == POINT and shape.is_empty() for shape in case.shapes[1:]),
+    ),
+    Rule(
+        r"st_(linelocatepoint|boundingdiagonal|split|buffer|distancespher)",
+        "PostGIS checks the arguments for an empty shape in another order, or takes it for the origin",
+        lambda case: any(shape.is_empty() for shape in case.shapes),
+    ),
+    Rule(r"st_polygon\(", "the SRID is NULL, and PostGIS first checks the ring", lambda case: case.row[1] is None),
+    Rule(
+        r"st_(hausdorff|frechet)distance|st_(dwithin|cover\w+|intersects)\(geography",
+        "PostGIS overlooks mixed SRIDs",
+        lambda case: case.we_say("mixed SRID") and case.shapes[0].srid != case.shapes[1].srid,
+    ),
+    Rule(r"st_geogfromwkb", "PostGIS reads past the end of truncated WKB", lambda case: case.we_say("expected size")),
+    Rule(
+        r"st_setsrid\(geography",
+        "a geography always has a system of longitude and latitude, so that a dump of it can be restored",
+        lambda case: case.row[1] in ("0", "-1", "3857"),
+    ),
+    Rule(
+        r"st_asgeojson|jsonb?\(|geometry::json",
+        "PostGIS writes invalid JSON for an empty point in a multipoint",
+        lambda case: re.search(r",]|\[,|,,", str(case.theirs)) or case.they_say("type json"),
+    ),
+    Rule(
+        r"st_3dextent|st_combinebbox\(box3d",
+        "PostGIS reads uninitialised memory for the Z of a shape without one",
+        lambda case: has_only_2d(case) and all(numbers(case.ours)[axis::3] == numbers(case.theirs)[axis::3] for axis in (0, 1)),
+    ),
+    Rule(r"st_combinebbox", "PostGIS rounds the box to single precision", lambda case: case.is_within(2e-7)),
+    Rule(
+        r"st_memcollect",
+        "PostGIS nests a collection for each row, and Sextant returns that of ST_Collect",
+        lambda case: case.both_answer() and case.results()[0].vertices() == case.results()[1].vertices(),
+    ),
+    Rule(
+        r"st_(chaikinsmoothing|simplify)\(",
+        "PostGIS loses M when it smooths, and keeps another Z or M of a repeated vertex",
+        lambda case: case.answers_agree_after(plain),
+    ),
+    Rule(
+        r"st_simplifyvw",
+        "another of several vertices with equal areas is removed",
+        lambda case: is_integral(case) and case.both_answer(),
+    ),
+    Rule(
+        r"_?st_(maxdistance|dfullywithin|closestpoint|shortestline|longestline)",
+        "several pairs are equally far, or PostGIS finds none for a line that starts in a polygon; Sextant's pair is right",
+        Case.is_extreme_pair,
+    ),
+    Rule(
+        r"st_isvalidreason",
+        "another of several defects is named",
+        lambda case: case.both_answer() and "Valid Geometry" not in (case.ours, case.theirs),
+    ),
+    Rule(
+        OVERLAYS + PLANAR + "|st_subdivide",
+        "PostGIS ignores the grid, fails on it or snaps otherwise; Sextant's overlay is valid, on the grid and near the exact one",
+        Case.is_on_grid,
+    ),
+    Rule(r"st_subdivide", "PostGIS loses parts, and Sextant's pieces have the area and box of the input", is_whole_subdivision),
+    Rule(r"st_(polygonize|buildarea)", "the result for lines that cross is not defined", lambda case: not is_noded(case)),
+    Rule(
+        r"st_(linemerge|node)",
+        "PostGIS refuses or skips the lines in nested collections",
+        lambda case: case.shapes[0].kind == COLLECTION and isinstance(case.ours, str),
+    ),
+    Rule(r"st_clipbybox2d", "PostGIS returns NULL for a box without area", lambda case: case.theirs is None),
+    Rule(r"st_orientedenvelope", "GEOS loses digits far from the origin", lambda case: case.is_within(1e-6)),
+    Rule(
+        r"st_buffer",
+        "the buffers differ by no more than their chords do from arcs",
+        lambda case: case.both_answer() and case.are_results_within(arc_error(case) + 0.01 * ("geography" in case.call.types)),
+    ),
+    Rule(
+        r"st_intersection\(geography",
+        "the inverse projections differ by less than a centimetre",
+        lambda case: case.are_results_within(0.01),
+    ),
+    Rule(
+        r"st_area\(geography",
+        "the areas differ by less than the 0.1 square metres to which the geodesic formulas are accurate",
+        lambda case: case.both_answer() and abs(float(str(case.ours)) - float(str(case.theirs))) < 0.1,
+    ),
+    Rule(
+        r"st_centroid\(geography",
+        "PostGIS loses digits in the areas of triangles, most of all in tiny ones",
+        lambda case: case.both_answer() and (case.are_results_within(1) or 0 < sphere.area(case.shapes[0]) < 1e6),
+    ),
+]
 
 
 def reason_for(difference: Difference, postgis: Server) -> str | None:
     if is_panic(difference.ours):
         return None
-    matching = (rule for rule in RULES if re.match(rule.signatures, str(difference.call)))
-    return next((rule.reason for rule in matching if rule.applies(difference, postgis)), None)
+    case = Case(**vars(difference), postgis=postgis)
+    return next((rule.reason for rule in RULES if re.match(rule.signatures, str(case.call)) and rule.applies(case)), None)

@@ -62,7 +62,6 @@ ARGUMENTS: dict[str, tuple[Choices, ...]] = {
     r"st_(addmeasure|locatealong|linemerge|node)": (LINEAR,),
     r"st_split": (LINEAR + AREAS, [POINT, MULTIPOINT, LINE, LINE, MULTILINE, POLYGON]),
     r"st_(exteriorring|interiorringn|numinteriorring|dumprings)|geometry::polygon": ([POLYGON],),
-    r"st_swapordinates": (None, words("xy yx xz zm my XY xx xq x")),
     r"st_forcesfs": (None, words("1.1 1.2")),
     r"st_snaptogrid\(geometry,geometry|st_scale\(geometry,geometry": (None, POINTS, POINTS),
     r"st_rotate": (None, None, POINTS),
@@ -108,7 +107,8 @@ EXTREME = {"double precision": tuple(map(str, EXTREMES)), "integer": words("2147
 
 
 def box(scene: Scene, is_3d: bool) -> str:
-    corners = (scene.vertex(start + scene.random.random() / 2, start + scene.random.random() / 2)[:2] for start in (0, 0.5))
+    ends = [scene.vertex(start + scene.random.random() / 2, start + scene.random.random() / 2)[:2] for start in (0, 0.5)]
+    corners = zip(*map(sorted, zip(*ends)))
     text = ",".join(f"{x} {y}" + (f" {scene.random.choice((0, 0, 0, 2))}" if is_3d else "") for x, y in corners)
     return f"BOX3D({text})" if is_3d else f"BOX({text})"
 
@@ -127,7 +127,7 @@ class Arguments:
         is_extreme = self.is_extreme and "geography" not in self.call.types and self.random.random() < 0.7
         scene = Scene(self.random, "extreme" if is_extreme else self.random.choice(self.families))
         if re.match("st_(3d|_?interpolatepoint|locatealong)", self.call.name.lstrip("_")):
-            scene.extra = self.random.choice(EXTRAS[-4:])
+            scene.extra, scene.has_flat_polygons = self.random.choice(EXTRAS[-4:]), True
         shapes: list[Shape] = []
         return tuple(self.argument(scene, shapes, name, choices) for name, choices in zip(self.call.types, self.choices))
 
@@ -152,7 +152,8 @@ class Arguments:
             choices = LINES if self.call.name in ("st_makepolygon", "st_polygonize") else choices
             return tuple(None if random.random() < 0.03 else self.shape(scene, earlier, choices) for _ in range(random.randrange(5)))
         shape = self.shape(scene, earlier, choices)
-        if name in ("geometry", "geography"):
+        is_parser = re.search("from|tosql|::|^geo", self.call.name)
+        if name in ("geometry", "geography") or (name == "text" and not is_parser):
             return shape
         text = shape.geojson() if "geojson" in self.call.name else "\\x" + shape.hex if name == "bytea" else str(shape)
         # Some inputs are cut short, for the parsers' errors.

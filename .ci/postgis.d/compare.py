@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from calls import Call
-from geometry import Shape, from_hex
+from geometry import from_hex
 from servers import CRASH, Answer, Failure, Row, Server
 
 TOLERANCE = 1e-9
@@ -75,10 +75,6 @@ class Difference:
     ours: Answer
     theirs: Answer
     measures: tuple[Measures, Measures] | None = None
-
-    def shapes(self) -> list[Shape]:
-        items = (item for argument in self.row for item in (argument if isinstance(argument, tuple) else (argument,)))
-        return [item for item in items if isinstance(item, Shape)]
 
     def __str__(self) -> str:
         arguments = (f"[{'; '.join(map(str, item))}]" if isinstance(item, tuple) else str(item) for item in self.row)

@@ -4,7 +4,7 @@ import json
 import math
 import struct
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 Vertex = tuple[float, ...]
@@ -42,6 +42,14 @@ class Shape:
 
     def has_empty_member(self) -> bool:
         return any(part.is_empty() for member in self.members for part in member.parts())
+
+    def without_empty_members(self) -> "Shape":
+        return replace(self, members=tuple(member.without_empty_members() for member in self.members if not member.is_empty()))
+
+    def flat(self) -> "Shape":
+        """Returns the shape without Z and M."""
+        chains = tuple(tuple(vertex[:2] for vertex in chain) for chain in self.chains)
+        return Shape(self.kind, "", self.srid, chains, tuple(member.flat() for member in self.members))
 
     def has(self, kind: int) -> bool:
         return any(part.kind == kind for part in self.parts())

@@ -29,6 +29,7 @@ class Scene:
         self.random, self.family, self.extra = random, family, random.choice(EXTRAS)
         self.srid = 4326 if family in ("globe", "europe") else random.choice((0, 0, 3857, 4326))
         self.is_integral = family in ("grid", "extreme") or (family == "globe" and random.random() < 0.3)
+        self.has_flat_polygons = False
         self.left, self.bottom, self.size = 0.0, 0.0, float(random.choice((3, 4, 6, 10)))
         if family == "floats":
             self.size = random.choice((0.01, 1, 10, 10, 1000))
@@ -91,6 +92,11 @@ class Scene:
             members = (self.shape(0 if kind == COLLECTION else kind - 3, depth + 1, n / count, 1 / count) for n in range(count))
             return replace(empty, members=tuple(members))
         chains = self.polygon(left, width) if kind == POLYGON else (self.scattered(1 if kind == POINT else random.randint(2, 6)),)
+        if kind == POLYGON and self.has_flat_polygons and "Z" in self.extra:
+            across, up, height = (random.randint(-1, 1) for _ in "xyz")
+            chains = tuple(
+                tuple((x, y, across * (x - self.left) + up * (y - self.bottom) + height, *rest) for x, y, _, *rest in ring) for ring in chains
+            )
         if kind == LINE and random.random() < 0.12:
             chains = self.polygon(0, 1)[:1]
         if self.family == "extreme" and kind != POINT and random.random() < 0.1:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import psycopg
 from geometry import Shape
 from psycopg.rows import TupleRow
+from psycopg.sql import Literal
 
 Argument = Shape | tuple[Shape | None, ...] | str | None
 Row = tuple[Argument, ...]
@@ -79,6 +80,13 @@ class Server:
             CREATE FUNCTION checks.answer({parameters}) RETURNS text LANGUAGE plpgsql AS $$
             BEGIN RETURN ({expression})::text; EXCEPTION WHEN OTHERS THEN RETURN chr(1) || SQLSTATE || SQLERRM; END $$""")
         return self.answers(f"checks.answer({', '.join(f'a{n}' for n in range(len(types)))})", 0, len(rows))
+
+    def ask(self, expression: str, types: Sequence[str], row: Row) -> Answer:
+        """The same for one row, without a table."""
+        columns = (f"{Literal(as_text(item)).as_string(None)}::{name} AS a{n}" for n, (name, item) in enumerate(zip(types, row)))
+        found = self.attempt(f"SELECT ({expression})::text FROM (SELECT {', '.join(columns)} OFFSET 0) arguments")
+        answer: Answer = found if isinstance(found, Failure) else found[0][0]
+        return answer
 
     def answers(self, call: str, start: int, end: int) -> list[Answer]:
         """Bisects to find the rows whose failure no handler catches: a crash or a timeout."""

@@ -29,10 +29,10 @@ CORE = re.compile(
 )
 # Generated arguments do not fit these. Each must occur in `STATEMENTS`.
 IN_STATEMENTS = re.compile(
-    r"st_asmvt |st_asgeojson\(record|postgis_\w*(version|scripts)|st_estimatedextent|find_srid|(add|drop|update)geometry"
+    r"st_asmvt |st_swapordinates|st_asgeojson\(record|postgis_\w*(version|scripts)|st_estimatedextent|find_srid|(add|drop|update)geometry"
 )
 # Only other functions call these: the types' input and output, and the parts of the extension's script and of its index searches.
-INTERNAL = re.compile(r"_postgis_|_st_transform|(geometry|geography|box[23]d|spheroid)_(in|out|recv|send|typmod_in|typmod_out)\(")
+INTERNAL = re.compile(r"_postgis_|_st_transform|_st_search_box|(geometry|geography|box[23]d|spheroid)_(in|out|recv|send|typmod_in|typmod_out)\(")
 
 
 class Comparison:

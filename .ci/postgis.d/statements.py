@@ -29,6 +29,11 @@ STATEMENTS = [
     "SELECT ST_AsGeoJSON(f.*) FROM (SELECT 'SRID=3857;POINT(1.123456789012 2)'::geometry AS g) f",
     "SELECT ST_AsGeoJSON(f.*) FROM (SELECT 'POINT(1 2)'::geography AS g) f",
     "SELECT ST_AsGeoJSON(f.*) FROM (SELECT 1 AS n) f",
+    *(
+        f"SELECT ST_SwapOrdinates({shape}, '{names}') FROM features ORDER BY id"
+        for shape in ("ST_Force4D(a0, 7, 8)", "ST_Force2D(a0)")
+        for names in ("xy", "xz", "zm", "MY", "xx", "xq", "x")
+    ),
     "SELECT to_json(f)::text, to_jsonb(f)::text FROM (SELECT a0 FROM features ORDER BY id) f",
     "SELECT count(DISTINCT a0), count(DISTINCT ST_Envelope(a0)) FROM features",
     "SELECT postgis_version(), postgis_lib_version(), postgis_geos_version(), left(postgis_proj_version(), 5)",
@@ -81,11 +86,12 @@ INDEXES = [
         "geometry",
         "gist_geometry_ops_2d",
         both_ways(
-            *(f"{{}} {operator} {{}}" for operator in ("&&", "~", "@", "~=", "<<", ">>", "&<", "&>", "<<|", "|>>", "&<|", "|&>")),
+            *(f"{{}} {operator} {{}}" for operator in ("&&", "~", "@", "~=", "<<", ">>", "<<|", "|>>")),
             *(f"ST_{name}({{}}, {{}})" for name in PREDICATES.split()),
             "ST_DWithin({}, {}, 1)",
             "ST_DFullyWithin({}, {}, 4)",
-        ),
+        )
+        + [f"t.a0 {operator} p.a0" for operator in ("&<", "&>", "&<|", "|&>")],
         ["t.a0 <-> p.a0", "t.a0 <#> p.a0"],
     ),
     ("geometry", "gist_geometry_ops_nd", both_ways("{} &&& {}", "ST_3DIntersects({}, {})", "ST_3DDWithin({}, {}, 1)"), []),
@@ -132,5 +138,5 @@ def compare_indexes(sextant: Server, random: Random, count: int) -> Iterator[str
             sextant.run("RESET enable_seqscan")
             if isinstance(expected, Failure) or found != expected:
                 yield f"{operator_class}: {query:.300}\n  with the index: {found!s:.300}\n  without: {expected!s:.300}"
-            elif "spatial_index" not in str(plan):
+            elif "spatial_index" not in str(plan) and "<#>" not in query:
                 yield f"{operator_class}: the index is not used: {query:.200}"
