@@ -11,10 +11,6 @@ use crate::{Coord, Geometry, Shape};
 /// Simplifies by the method of Douglas and Peucker. Returns `None` if the whole shape collapses.
 #[must_use]
 pub fn simplify(geometry: &Geometry, tolerance: f64, preserves_collapsed: bool) -> Option<Geometry> {
-    // PostGIS returns a single segment as it is, even one without length.
-    if matches!(&geometry.shape, Shape::LineString(line) if line.len() <= 2) {
-        return Some(geometry.clone());
-    }
     let mut shape = geometry.shape.clone();
     change_paths(&mut shape, &mut |path, role| {
         if path.len() > 2 {
@@ -22,11 +18,14 @@ pub fn simplify(geometry: &Geometry, tolerance: f64, preserves_collapsed: bool) 
                 if preserves_collapsed && role == Role::Shell { role.vertices_min() } else { 2 };
             douglas_peucker(path, tolerance, vertices_min);
         }
-        if !preserves_collapsed && path.len() == 2 && is_closed_2d(path) {
-            path.clear();
-        }
     });
+    // PostGIS returns a shape from which no vertex is removed as it is, even with segments without length.
     if shape.vertex_count() < geometry.shape.vertex_count() {
+        change_paths(&mut shape, &mut |path, _| {
+            if !preserves_collapsed && path.len() == 2 && is_closed_2d(path) {
+                path.clear();
+            }
+        });
         drop_collapsed(&mut shape);
         if shape.is_empty() {
             return None;

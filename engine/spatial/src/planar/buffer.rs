@@ -19,6 +19,8 @@ use crate::{Coord, Error, Geometry, Result, reserve_vertices};
 const RUN_SEGMENTS: usize = 64;
 /// The share of the radius below which the gap at a corner gets no join.
 const GAP_MIN: f64 = 1e-3;
+/// The greatest number of segments in a quarter circle. Arcs that nearly coincide can cross in each of them.
+const QUARTER_SEGMENTS_MAX: f64 = 10_000.0;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Cap {
@@ -280,6 +282,11 @@ pub fn buffer(input: &Geometry, radius: f64, options: &str) -> Result<Geometry> 
     check_coordinate(Coord::xy(radius, 0.0))
         .map_err(|_| Error::invalid("the radius of a buffer must be between -1e100 and 1e100"))?;
     let parts = Parts::of(&input.shape);
+    if style.quarter_segments > QUARTER_SEGMENTS_MAX && input.shape.vertex_count() > 1 {
+        return Err(Error::limit(format!(
+            "quad_segs cannot be greater than {QUARTER_SEGMENTS_MAX}, except for a point"
+        )));
+    }
     let arcs = if radius == 0.0 { 0 } else { parts.points.len() + parts.lines.len() + parts.polygons.len() };
     reserve_vertices(arcs as f64 * 4.0 * style.quarter_segments)?;
     let signed = if style.side == Side::Right { -radius } else { radius };

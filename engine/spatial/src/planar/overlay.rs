@@ -74,7 +74,7 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
     let are_apart =
         one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b));
     let parts = match operation {
-        _ if !are_apart || grid_size > 0.0 => overlay_parts([first, second], operation, grid_size)?,
+        _ if !are_apart || grid_size >= 0.0 => overlay_parts([first, second], operation, grid_size)?,
         Operation::Intersection => Parts::default(),
         Operation::Difference => overlay_parts([first, Parts::default()], operation, grid_size)?,
         Operation::Union | Operation::SymmetricDifference => {
