@@ -81,7 +81,8 @@ fn reused(
 }
 
 impl Call {
-    /// Calls a function that returns a shape. A transformation is the body of a routine, in which all arguments are columns.
+    /// Calls a function that returns a shape. For a costly one, columns are worth a look too: those of a join's outer row
+    /// repeat, and so do the arguments of an inlined routine.
     #[inline(never)]
     pub(crate) fn apply_for_shape(
         &self,
@@ -91,7 +92,7 @@ impl Call {
     ) -> SqlResult<Datum> {
         let compute = || self.function.run.call(cx, (types, self.result_type), args);
         let may_repeat =
-            self.function.name == "_st_transform" || self.args.iter().all(Expr::is_runtime_constant);
+            self.args.iter().all(Expr::is_runtime_constant) || crate::builtin_cost(self.function.name) > 1.0;
         match self.function.run {
             FunctionImpl::Values(_) if may_repeat && !self.function.variadic => {
                 reused(cx, Operation::Call(std::ptr::from_ref(self.function).addr()), args, compute)

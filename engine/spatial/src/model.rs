@@ -30,7 +30,12 @@ impl Coord {
     #[must_use]
     pub fn towards(self, other: Coord, fraction: f64) -> Coord {
         let between = |a: f64, b: f64| a + (b - a) * fraction;
-        Coord { x: between(self.x, other.x), y: between(self.y, other.y), z: between(self.z, other.z), m: between(self.m, other.m) }
+        Coord {
+            x: between(self.x, other.x),
+            y: between(self.y, other.y),
+            z: between(self.z, other.z),
+            m: between(self.m, other.m),
+        }
     }
 
     #[must_use]
@@ -68,8 +73,15 @@ pub enum Kind {
 }
 
 impl Kind {
-    pub const ALL: [Kind; 7] =
-        [Kind::Point, Kind::LineString, Kind::Polygon, Kind::MultiPoint, Kind::MultiLineString, Kind::MultiPolygon, Kind::Collection];
+    pub const ALL: [Kind; 7] = [
+        Kind::Point,
+        Kind::LineString,
+        Kind::Polygon,
+        Kind::MultiPoint,
+        Kind::MultiLineString,
+        Kind::MultiPolygon,
+        Kind::Collection,
+    ];
 
     #[must_use]
     pub fn from_number(number: u32) -> Option<Kind> {
@@ -79,7 +91,15 @@ impl Kind {
     /// Returns the name as GeoJSON spells it.
     #[must_use]
     pub fn name(self) -> &'static str {
-        ["Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon", "GeometryCollection"][self as usize - 1]
+        [
+            "Point",
+            "LineString",
+            "Polygon",
+            "MultiPoint",
+            "MultiLineString",
+            "MultiPolygon",
+            "GeometryCollection",
+        ][self as usize - 1]
     }
 }
 
@@ -138,16 +158,21 @@ impl Shape {
     /// Returns a multi-shape if all members are single shapes of one type, and otherwise a collection.
     #[must_use]
     pub fn collect(members: Vec<Shape>) -> Shape {
-        let kind = members.first().map(Shape::kind).filter(|kind| members.iter().all(|one| one.kind() == *kind));
+        let kind =
+            members.first().map(Shape::kind).filter(|kind| members.iter().all(|one| one.kind() == *kind));
         let all = members.into_iter();
         match kind {
-            Some(Kind::Point) => Shape::MultiPoint(all.filter_map(|one| if let Shape::Point(at) = one { Some(at) } else { None }).collect()),
-            Some(Kind::LineString) => {
-                Shape::MultiLineString(all.filter_map(|one| if let Shape::LineString(line) = one { Some(line) } else { None }).collect())
-            }
-            Some(Kind::Polygon) => {
-                Shape::MultiPolygon(all.filter_map(|one| if let Shape::Polygon(rings) = one { Some(rings) } else { None }).collect())
-            }
+            Some(Kind::Point) => Shape::MultiPoint(
+                all.filter_map(|one| if let Shape::Point(at) = one { Some(at) } else { None }).collect(),
+            ),
+            Some(Kind::LineString) => Shape::MultiLineString(
+                all.filter_map(|one| if let Shape::LineString(line) = one { Some(line) } else { None })
+                    .collect(),
+            ),
+            Some(Kind::Polygon) => Shape::MultiPolygon(
+                all.filter_map(|one| if let Shape::Polygon(rings) = one { Some(rings) } else { None })
+                    .collect(),
+            ),
             _ => Shape::Collection(all.collect()),
         }
     }
@@ -160,9 +185,15 @@ impl Shape {
             Shape::MultiPoint(all) => all.iter().flatten().for_each(|at| visit(Part::Point(at))),
             Shape::LineString(line) if line.is_empty() => {}
             Shape::LineString(line) => visit(Part::Line(line)),
-            Shape::MultiLineString(all) => all.iter().filter(|line| !line.is_empty()).for_each(|line| visit(Part::Line(line))),
-            Shape::Polygon(rings) => Some(rings).filter(is_filled).into_iter().for_each(|rings| visit(Part::Polygon(rings))),
-            Shape::MultiPolygon(all) => all.iter().filter(is_filled).for_each(|rings| visit(Part::Polygon(rings))),
+            Shape::MultiLineString(all) => {
+                all.iter().filter(|line| !line.is_empty()).for_each(|line| visit(Part::Line(line)))
+            }
+            Shape::Polygon(rings) => {
+                Some(rings).filter(is_filled).into_iter().for_each(|rings| visit(Part::Polygon(rings)))
+            }
+            Shape::MultiPolygon(all) => {
+                all.iter().filter(is_filled).for_each(|rings| visit(Part::Polygon(rings)))
+            }
             Shape::Collection(all) => all.iter().for_each(|one| one.for_each_part(visit)),
         }
     }
@@ -181,7 +212,9 @@ impl Shape {
             Shape::Point(at) => at.iter_mut().for_each(change),
             Shape::MultiPoint(all) => all.iter_mut().flatten().for_each(change),
             Shape::LineString(line) => line.iter_mut().for_each(change),
-            Shape::Polygon(paths) | Shape::MultiLineString(paths) => paths.iter_mut().flatten().for_each(change),
+            Shape::Polygon(paths) | Shape::MultiLineString(paths) => {
+                paths.iter_mut().flatten().for_each(change)
+            }
             Shape::MultiPolygon(all) => all.iter_mut().flatten().flatten().for_each(change),
             Shape::Collection(all) => all.iter_mut().for_each(|one| one.for_each_vertex_mut(change)),
         }
@@ -254,12 +287,18 @@ impl Envelope {
 
     #[must_use]
     pub fn intersects_2d(self, other: Envelope) -> bool {
-        self.low.x <= other.high.x && other.low.x <= self.high.x && self.low.y <= other.high.y && other.low.y <= self.high.y
+        self.low.x <= other.high.x
+            && other.low.x <= self.high.x
+            && self.low.y <= other.high.y
+            && other.low.y <= self.high.y
     }
 
     #[must_use]
     pub fn contains_2d(self, other: Envelope) -> bool {
-        self.low.x <= other.low.x && other.high.x <= self.high.x && self.low.y <= other.low.y && other.high.y <= self.high.y
+        self.low.x <= other.low.x
+            && other.high.x <= self.high.x
+            && self.low.y <= other.low.y
+            && other.high.y <= self.high.y
     }
 }
 

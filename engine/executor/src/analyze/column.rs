@@ -50,7 +50,7 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         histogram: Vec::new(),
         elements: super::elements::summarize(sample),
     };
-    found.histogram = outlines(&there);
+    let outlines = outlines(&there);
     // Most common values and histograms are stored as text, and are not collected for composite types,
     // user-defined ranges or arrays.
     let is_stored = ty.is_enum() || SqlType::from_oid(ty.oid).is_some() && !ty.is_array();
@@ -88,7 +88,7 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
     common.sort_by_key(|(_, group)| std::cmp::Reverse(group.count));
     let share = |group: &Group<'_>| group.count as f64 / all;
     found.common = common.iter().map(|(_, group)| (group.value.clone(), share(group))).collect();
-    found.histogram = histogram(&rest);
+    found.histogram = if outlines.is_empty() { histogram(&rest) } else { outlines };
     found
 }
 
