@@ -26,7 +26,7 @@ const JOINS: &str = "select count(*), count(b.n) from many a
 const COPY: &str = "copy log (n) from stdin";
 
 /// The statements that must reach each path, one for each way into it.
-const CASES: [(&str, &[&str]); 15] = [
+const CASES: [(&str, &[&str]); 16] = [
     (
         "bulk_change",
         &[
