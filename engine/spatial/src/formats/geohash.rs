@@ -6,6 +6,8 @@ use crate::{Coord, Envelope, Error, Result, Shape};
 const ALPHABET: &[u8; 32] = b"0123456789bcdefghjkmnpqrstuvwxyz";
 const CHARACTER_BITS: usize = 5;
 const POINT_CHARACTERS: usize = 20;
+/// No two floats need a longer hash to be told apart.
+const CHARACTERS_MAX: i32 = 1000;
 const WORLD: [[f64; 2]; 2] = [[-180.0, 180.0], [-90.0, 90.0]];
 
 /// The ranges of longitude and latitude that remain, and which of them the next bit halves.
@@ -46,6 +48,9 @@ pub fn write(shape: &Shape, length: i32) -> Result<Option<String>> {
     if !(low.x >= -180.0 && low.y >= -90.0 && high.x <= 180.0 && high.y <= 90.0) {
         let corners = format!("({} {}, {} {})", low.x, low.y, high.x, high.y);
         return Err(Error::invalid(format!("Geohash requires inputs in decimal degrees, got {corners}.")));
+    }
+    if length > CHARACTERS_MAX {
+        return Err(Error::limit(format!("a geohash cannot have more than {CHARACTERS_MAX} characters")));
     }
     let length = if length > 0 { length as usize } else { fitting_length(envelope) };
     sextant_resources::reserve(length);

@@ -61,8 +61,12 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
         [parts_beside(one, other)?, parts_beside(other, one)?],
         Dimensions { has_z: one.dimensions.has_z || other.dimensions.has_z, has_m: false },
     );
+    let are_apart = grid_size < 0.0
+        && one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b));
+    // As in PostGIS, the parts of shapes that are apart are only put together.
+    let needs_merging = !are_apart || operation == Operation::Difference;
     for (parts, input) in [(&mut first, one), (&mut second, other)] {
-        if input.shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
+        if needs_merging && input.shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
             parts.polygons = dissolve(std::mem::take(&mut parts.polygons))?;
         }
     }
@@ -71,10 +75,8 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
         Operation::Difference => own,
         _ => own.max(theirs),
     };
-    let are_apart =
-        one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b));
     let parts = match operation {
-        _ if !are_apart || grid_size >= 0.0 => overlay_parts([first, second], operation, grid_size)?,
+        _ if !are_apart => overlay_parts([first, second], operation, grid_size)?,
         Operation::Intersection => Parts::default(),
         Operation::Difference => overlay_parts([first, Parts::default()], operation, grid_size)?,
         Operation::Union | Operation::SymmetricDifference => {

@@ -6,11 +6,12 @@ use std::fmt;
 use sextant_resources::checkpoint;
 
 use super::arrangement::{Arrangement, Place};
+use super::edges::{EdgeIndex, Windings};
 use super::fill::dissolve;
 use super::noding::{Crossings, UncutCrossing};
 use super::segment::{Key, key, side};
 use super::tree::Bounds;
-use super::{Location, Parts, Prepared};
+use super::{Location, Parts, Prepared, Rings};
 use crate::{Coord, Error, Kind, Result};
 
 /// Says which ends of lines belong to their boundary, by the number of ends in one point.
@@ -92,15 +93,49 @@ struct Operand {
     parts: Parts,
     points: HashSet<Key>,
     line_boundary: HashSet<Key>,
+    overlap: Option<Overlap>,
+}
+
+/// The polygons of a collection, of which one can cover the rings of another.
+struct Overlap {
+    members: EdgeIndex,
+    /// For each ring, the number of its polygon.
+    owners: Vec<usize>,
+    merged: EdgeIndex,
+}
+
+impl Overlap {
+    fn new(members: &[Rings], merged: &[Rings]) -> Overlap {
+        let rings =
+            members.iter().enumerate().flat_map(|(owner, rings)| rings.iter().map(move |ring| (owner, ring)));
+        Overlap {
+            members: EdgeIndex::of_polygons(members),
+            owners: rings.filter(|(_, ring)| !ring.is_empty()).map(|(owner, _)| owner).collect(),
+            merged: EdgeIndex::of_polygons(merged),
+        }
+    }
+
+    /// Whether a point on a ring is within the union. Its crossings are rounded, so it is asked only where polygons touch.
+    fn covers(&self, at: Coord) -> bool {
+        let mut windings: HashMap<usize, Windings> = HashMap::new();
+        self.members.for_each_on_ray(at, |edge| {
+            windings.entry(self.owners[edge.path]).or_default().add(edge.from, edge.to, edge.winding, at);
+        });
+        let count = |location| windings.values().filter(|own| own.location() == location).count();
+        count(Location::Interior) > 0
+            || count(Location::Boundary) > 1 && self.merged.locate_in_area(at) == Location::Interior
+    }
 }
 
 impl Operand {
     fn new(prepared: &Prepared, rule: BoundaryRule) -> Result<Operand> {
         let shape = &prepared.geometry().shape;
         super::check_coordinates(shape)?;
-        let mut parts = Parts::of(shape);
+        let (mut parts, mut overlap) = (Parts::of(shape), None);
         if shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
-            parts.polygons = dissolve(parts.polygons)?;
+            let merged = dissolve(parts.polygons.clone())?;
+            overlap = Some(Overlap::new(&parts.polygons, &merged));
+            parts.polygons = merged;
         }
         let mut ends: HashMap<Key, usize> = HashMap::new();
         for line in &parts.lines {
@@ -120,7 +155,7 @@ impl Operand {
             BoundaryRule::One => *count == 1,
         });
         let points = parts.points.iter().map(|at| key(*at)).collect();
-        Ok(Operand { parts, points, line_boundary: ends.into_keys().collect() })
+        Ok(Operand { parts, points, line_boundary: ends.into_keys().collect(), overlap })
     }
 
     fn locate_vertex(&self, at: Coord, place: Place) -> Location {
@@ -142,8 +177,14 @@ fn locate_link(place: Place) -> Location {
     }
 }
 
-fn place_of_point(prepared: &Prepared, at: Coord) -> Result<Place> {
-    let (index, location) = (prepared.index()?, prepared.locate_in_area(at));
+fn place_of_point(prepared: &Prepared, operand: &Operand, at: Coord) -> Result<Place> {
+    let index = prepared.index()?;
+    let location = match prepared.locate_in_area(at) {
+        Location::Boundary if operand.overlap.as_ref().is_some_and(|overlap| overlap.covers(at)) => {
+            Location::Interior
+        }
+        location => location,
+    };
     let is_on_line = index.tree.any(&Bounds::between(at, at), &mut |edge| {
         let edge = &index.edges[edge];
         edge.winding == 0 && side(edge.from, edge.to, at) == 0
@@ -190,7 +231,7 @@ pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Ma
         }
     }
     for at in exact_points {
-        add_vertex(at, [place_of_point(one, at)?, place_of_point(other, at)?]);
+        add_vertex(at, [place_of_point(one, &operands[0], at)?, place_of_point(other, &operands[1], at)?]);
     }
     Ok(matrix)
 }

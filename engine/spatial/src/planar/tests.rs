@@ -19,6 +19,27 @@ fn relates_touching_shapes() {
 }
 
 #[test]
+fn a_member_covers_the_ring_of_another() {
+    let overlapping = format!("GEOMETRYCOLLECTION({SQUARE},POLYGON((1 1,5 1,5 4,1 1)))");
+    assert_eq!(matrix(&overlapping, "POINT(1 1)"), "0F2FF1FF2");
+    assert_eq!(matrix(&overlapping, "POINT(5 1)"), "FF20F1FF2");
+}
+
+#[test]
+fn an_inverted_ring_forms_a_hole_and_not_two_lobes() {
+    let is_valid = |text| find_defect(&shape(text).shape, true).unwrap().is_none();
+    assert!(is_valid("POLYGON((0 0,5 0,3 3,7 3,5 0,10 0,10 10,0 10,0 0))"));
+    assert!(!is_valid("POLYGON((2 2,5 5,8 2,8 8,5 5,2 8,2 2))"));
+}
+
+#[test]
+fn a_vertical_edge_counts_in_space() {
+    let [line, point] =
+        ["LINESTRING(0 0 0,0 0 4,9 9 4)", "POINT(1 0 2)"].map(|text| Prepared::new(shape(text)));
+    assert_eq!(distance_3d(&line, &point), Ok(Some(1.0)));
+}
+
+#[test]
 fn lines_through_one_point_agree_on_it() {
     let lines = shape("MULTILINESTRING((0 0,1 1),(0 1,1 -1),(1 0,-1 1))");
     assert_eq!(node_lines(&lines).unwrap().shape.into_members().len(), 6);
