@@ -3,18 +3,29 @@
 import math
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import pairwise
 
 import sphere
 from calls import Call
-from compare import NUMBER, Difference, differences, is_close, is_panic, measure
-from evidence import Case, plain
-from geometry import COLLECTION, LINE, MULTILINE, POINT, Shape
+from compare import NUMBER, Difference, differences, is_panic, measure
+from evidence import Case, distance_to_edge, plain
+from geometry import COLLECTION, LINE, MULTILINE, POINT, POLYGON, Shape
 from servers import CRASH, Answer, Row, Server
 
 PREDICATES = r"_?st_(intersects|disjoint|contains|containsproperly|within|covers|coveredby|equals|touches|crosses|overlaps|relate)"
 OVERLAYS = r"st_(intersection|(sym|symmetric)?difference|(unary|mem)?union)"
+SIDE = "(ST_{0}Max(a1) - ST_{0}Min(a1))"
 PLANAR = r"( aggregate)?\((geometry|text)"
+NEED_VALID_INPUT = (
+    rf"{PREDICATES}|{OVERLAYS}|<->|geo\w+_distance|_?st_(buffer|3ddwithin|3dinter|\w*distance|dwithin|dfully|closest|shortest|longest"
+    r"|convexhull|clipbybox|subdivide|split|asmvtgeom|pointonsurface|simplifypreserve|orientedenv|buildarea|polygonize|minimumb"
+    r"|normalize|segmentize|lineinterpolate)"
+)
+CRASH_ON_EMPTY_MEMBERS = (
+    r"st_(assvg|asgml|removerepeatedpoints|node|(mem)?union( |\(geometry[^,])|unaryunion|hausdorff|issimple"
+    r"|(centroid|covers|coveredby)\(geography)"
+)
 
 
 @dataclass(frozen=True)
@@ -29,9 +40,7 @@ def crashes_postgis(call: Call, row: Row) -> bool:
     if re.match(r"st_asgml\(.*geography.*text", str(call)) and row[-1]:
         return True
     has_empty_member = any(item.has_empty_member() if isinstance(item, Shape) else "EMPTY" in str(item) for item in row)
-    return has_empty_member and bool(
-        re.match(r"st_(assvg|asgml|removerepeatedpoints|node|(unary|mem)?union( |\(geometry[^,])|unaryunion|hausdorff|issimple|(centroid|covers|coveredby)\(geography)", str(call))
-    )
+    return has_empty_member and bool(re.match(CRASH_ON_EMPTY_MEMBERS, str(call)))
 
 
 def is_resolved_by(case: Case, change: Callable[[Shape], Shape]) -> bool:
@@ -69,6 +78,42 @@ def is_whole_subdivision(case: Case) -> bool:
     return ours.match(whole)
 
 
+def is_large_at_date_line(case: Case) -> bool:
+    longitudes, latitudes = ([at[axis] for at in case.all_input().vertices()] for axis in (0, 1))
+    width = max(x % 360 for x in longitudes) - min(x % 360 for x in longitudes)
+    return max(longitudes) - min(longitudes) > 180 and max(width, max(latitudes) - min(latitudes)) > 15
+
+
+def has_overlapping_bands(case: Case) -> bool:
+    """Tells whether a vertex is within twice the radius of a segment that it does not end."""
+    shape, radius = case.all_input(), abs(float(str(case.row[1])))
+    if "geography" in case.call.types:
+        (shape,), radius = sphere.gnomonic([shape]), radius / sphere.RADIUS
+    edges = [edge for chain in shape.all_chains() for edge in pairwise(chain)]
+    is_near = any(distance_to_edge(at, edge) < 2 * radius for at in shape.vertices() for edge in edges if at not in edge)
+    return case.both_answer() and bool(re.match("side|join|endcap", str(case.row[2]))) and (is_near or not is_noded(case))
+
+
+def turns_back(case: Case) -> bool:
+    """Tells whether Sextant's lines in a tile include PostGIS's, and the unclipped ones run twice over a stretch."""
+    results, lines = [plain(shape) for shape in case.results()], case.all_input()
+    is_included = len(results) == 1 or case.is_true("ST_Covers(ST_Buffer(a0, 1.5), a1)", *results)
+    if not (isinstance(case.ours, str) and is_included) or lines.has(POLYGON):
+        return False
+    snapped = f"ST_SnapToGrid(ST_Scale(ST_Translate(a0, -ST_XMin(a1), -ST_YMin(a1)), a2 / {SIDE.format('X')}, a2 / {SIDE.format('Y')}), 1)"
+    condition = f"(SELECT ST_Length(g) > ST_Length(ST_UnaryUnion(g)) + 1e-6 FROM {snapped} g)"
+    return case.postgis.ask(condition, case.call.types[:3], (lines, case.row[1], case.row[2] or "4096")) == "true"
+
+
+def with_open_lines(shape: Shape) -> Shape:
+    if shape.kind == LINE and shape.chains and shape.chains[0][0][:2] == shape.chains[0][-1][:2] and len(shape.chains[0]) > 2:
+        return replace(
+            shape, kind=MULTILINE, chains=(), members=tuple(replace(shape, chains=(edge,)) for edge in pairwise(shape.chains[0]))
+        )
+    members = tuple(map(with_open_lines, shape.members))
+    return shape if members == shape.members else replace(shape, kind=COLLECTION, members=members)
+
+
 def is_integral(case: Case) -> bool:
     return all(at[0].is_integer() for shape in case.shapes for at in shape.vertices())
 
@@ -91,8 +136,7 @@ RULES = [
         lambda case: case.they_say("mixed dimension|Dimensions mismatch") and is_resolved_by(case, Shape.flat),
     ),
     Rule(
-        rf"{PREDICATES}|{OVERLAYS}|_?st_(buffer|3d(dist|dwithin|inter)|\w*distance|dwithin|closest|shortest|convexhull|clipbybox|subdivide|split"
-        r"|asmvtgeom|pointonsurface|simplifypreserve|orientedenv|buildarea|polygonize|dfully|longest|minimumb|normalize)|<->|geo\w+_distance",
+        NEED_VALID_INPUT,
         "the result for an invalid shape is not defined",
         Case.has_invalid_input,
     ),
@@ -106,7 +150,7 @@ RULES = [
     Rule(
         r"st_area\(geography,boolean",
         "PostGIS loses digits in areas on the sphere, and a sum of triangles confirms Sextant's",
-        lambda case: case.row[1] == "f" and is_close(float(str(case.ours)), sphere.area(case.shapes[0]), 1e-7),
+        lambda case: case.row[1] == "f" and math.isclose(float(str(case.ours)), sphere.area(case.shapes[0]), abs_tol=0.1),
     ),
     Rule(
         r"(geometry::)?box|geometry_|[&<>|~@#=]+\(|st_(envelope|expand|(3d)?extent|boundingdiagonal|combinebbox|tileenvelope|\w+grid)",
@@ -121,22 +165,26 @@ RULES = [
     Rule(r"<>\(", "PostGIS 3.3 lacks the operator", lambda case: case.they_say("not unique")),
     Rule(r"geometry\(box3d|box3d::geometry", "polyhedral surfaces are left out", lambda case: case.we_say("polyhedral")),
     Rule(
-        r"st_(addpoint|scale|snaptogrid|linelocatepoint|interpolatepoint)\(",
+        r"st_(addpoint|setpoint|scale|snaptogrid|linelocatepoint|interpolatepoint)\(",
         "PostGIS reads uninitialised memory for an empty point",
         lambda case: any(shape.kind == POINT and shape.is_empty() for shape in case.shapes[1:]),
     ),
     Rule(
-        r"st_(linelocatepoint|boundingdiagonal|split|buffer|distancespher)",
-        "PostGIS checks the arguments for an empty shape in another order, or takes it for the origin",
+        r"st_(linelocatepoint|boundingdiagonal|split|buffer|distancespher|locatealong|curvetoline|snaptogrid|intersection\(geog)",
+        "for an empty shape, PostGIS skips checks, or returns NULL or a place at the origin",
         lambda case: any(shape.is_empty() for shape in case.shapes),
     ),
-    Rule(r"st_polygon\(", "the SRID is NULL, and PostGIS first checks the ring", lambda case: case.row[1] is None),
+    Rule(r"st_(polygon|rotate)\(", "an argument is NULL, and PostGIS first checks another", lambda case: case.row[1] is None),
     Rule(
-        r"st_(hausdorff|frechet)distance|st_(dwithin|cover\w+|intersects)\(geography",
+        rf"{PREDICATES}|st_(hausdorff|frechet|dwithin|(mem)?union)",
         "PostGIS overlooks mixed SRIDs",
-        lambda case: case.we_say("mixed SRID") and case.shapes[0].srid != case.shapes[1].srid,
+        lambda case: case.we_say("mixed SRID") and len({shape.srid for shape in case.shapes}) > 1,
     ),
-    Rule(r"st_geogfromwkb", "PostGIS reads past the end of truncated WKB", lambda case: case.we_say("expected size")),
+    Rule(
+        r"st_geogfromwkb|geography\(bytea|bytea::geography",
+        "PostGIS reads past the end of truncated WKB",
+        lambda case: case.we_say("expected size"),
+    ),
     Rule(
         r"st_setsrid\(geography",
         "a geography always has a system of longitude and latitude, so that a dump of it can be restored",
@@ -191,6 +239,39 @@ RULES = [
         lambda case: case.shapes[0].kind == COLLECTION and isinstance(case.ours, str),
     ),
     Rule(r"st_clipbybox2d", "PostGIS returns NULL for a box without area", lambda case: case.theirs is None),
+    Rule(
+        r"st_(clipbybox2d|buffer)",
+        "the polygons of a collection overlap, and PostGIS agrees for their union",
+        lambda case: is_resolved_by(case, case.with_merged_polygons),
+    ),
+    Rule(
+        r"st_buffer",
+        "GEOS leaves a false hole in the buffer of a closed line, and agrees for its segments",
+        lambda case: float(str(case.row[1] or 0)) > 0 and is_resolved_by(case, with_open_lines),
+    ),
+    Rule(
+        r"st_linesubstring",
+        "PostGIS drops a vertical last segment of a member",
+        lambda case: case.both_answer() and case.is_true("ST_HausdorffDistance(a0, a1) < 1e-9", *case.results()),
+    ),
+    Rule(
+        r"_?st_3d(distance|dwithin|intersects)",
+        "PostGIS misses a vertex that is as near to an edge as Sextant says",
+        Case.is_confirmed_in_space,
+    ),
+    Rule(
+        r"&&\(geography|geography_overlaps",
+        "the boxes on the sphere are not equally tight, and Sextant's overlap if the shapes intersect",
+        lambda case: case.both_answer() and (case.ours == "true") == case.intersect_on_sphere(),
+    ),
+    Rule(r"st_(buffer|intersection)\(geography", "PostGIS tears large shapes apart at the date line", is_large_at_date_line),
+    Rule(
+        r"st_buffer\(\w+,double precision,text",
+        "a buffer on one side, or with corners, is not defined where the bands of segments overlap beyond their joins",
+        has_overlapping_bands,
+    ),
+    Rule(r"st_asmvtgeom", "crossings are rounded to a neighbouring cell", lambda case: case.are_results_within(1.5)),
+    Rule(r"st_asmvtgeom", "PostGIS drops the stretches on which a line turns back", turns_back),
     Rule(r"st_orientedenvelope", "GEOS loses digits far from the origin", lambda case: case.is_within(1e-6)),
     Rule(
         r"st_buffer",
@@ -201,6 +282,16 @@ RULES = [
         r"st_intersection\(geography",
         "the inverse projections differ by less than a centimetre",
         lambda case: case.are_results_within(0.01),
+    ),
+    Rule(
+        r"st_(buffer|intersection)\(geography",
+        "on whole degrees, rounding decides the projection's zone and whether shapes touch in it",
+        lambda case: case.both_answer() and is_integral(case),
+    ),
+    Rule(
+        r"st_intersection\(geography",
+        "GEOS loses parts in overlays of collections, as rational arithmetic shows for geometry",
+        lambda case: case.both_answer() and any(shape.kind == COLLECTION for shape in case.shapes),
     ),
     Rule(
         r"st_area\(geography",

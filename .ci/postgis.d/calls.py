@@ -103,7 +103,7 @@ USUAL = {
     "path": ("[(0,0),(1,1),(2,0)]", "((0,0),(1,1),(2,0))"),
     "polygon": ("((0,0),(1,1),(2,0))", "((0,0),(1,1),(2,0),(0,0))"),
 }
-EXTREME = {"double precision": tuple(map(str, EXTREMES)), "integer": words("2147483647 -2147483648 1000000 400 -400 64")}
+EXTREME = {"double precision": tuple(map(str, EXTREMES)), "integer": words("2147483647 -2147483648 100000000 400 -400 64")}
 
 
 def box(scene: Scene, is_3d: bool) -> str:
@@ -123,8 +123,7 @@ class Arguments:
         self.families = next((families for pattern, families in FAMILIES.items() if re.match(pattern, str(call))), PLANE)
 
     def row(self) -> Row:
-        # A geography cannot be loaded with extreme coordinates.
-        is_extreme = self.is_extreme and "geography" not in self.call.types and self.random.random() < 0.7
+        is_extreme = self.is_extreme and self.random.random() < 0.7
         scene = Scene(self.random, "extreme" if is_extreme else self.random.choice(self.families))
         if re.match("st_(3d|_?interpolatepoint|locatealong)", self.call.name.lstrip("_")):
             scene.extra, scene.has_flat_polygons = self.random.choice(EXTRAS[-4:]), True

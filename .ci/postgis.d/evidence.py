@@ -10,7 +10,7 @@ from itertools import pairwise
 import sphere
 from compare import HEX, Difference, differ_by_rounding, differences, is_close, measure
 from exact import OPERATIONS, arrangement
-from geometry import COLLECTION, POLYGON, Shape, from_hex
+from geometry import COLLECTION, MULTIPOLYGON, POLYGON, Shape, Vertex, from_hex
 from servers import Answer, Argument, Failure, Server
 
 
@@ -22,6 +22,12 @@ def changed(argument: Argument, change: Callable[[Shape], Shape]) -> Argument:
 
 def plain(shape: Shape) -> Shape:
     return shape.without_empty_members().flat()
+
+
+def distance_to_edge(at: Vertex, edge: tuple[Vertex, Vertex]) -> float:
+    start, end = edge
+    along = sum((p - a) * (b - a) for p, a, b in zip(at, start, end)) / (math.dist(start, end) ** 2 or 1)
+    return math.dist(at, [a + (b - a) * min(max(along, 0), 1) for a, b in zip(start, end)])
 
 
 @dataclass(kw_only=True)
@@ -132,6 +138,30 @@ class Case(Difference):
             condition = f"ST_Distance(ST_StartPoint(a2), a0) + ST_Distance(ST_EndPoint(a2), a1) + abs(ST_Length(a2) - {length})"
         return self.is_true(f"{condition} < 1e-9", one, other, from_hex(self.ours))
 
+    def is_confirmed_in_space(self) -> bool:
+        if not isinstance(self.ours, str) or any(shape.is_empty() for shape in self.shapes):
+            return False
+        width = 3 if all("Z" in shape.extra for shape in self.shapes) else 2
+        least = min(
+            distance_to_edge(at[:width], (start[:width], end[:width]))
+            for one, other in (self.shapes, self.shapes[::-1])
+            for at in one.vertices()
+            for chain in other.all_chains()
+            for start, end in pairwise((chain[0], *chain))
+        )
+        if self.function == "3ddistance":
+            return is_close(float(self.ours), least) and (self.theirs is None or least < float(str(self.theirs)))
+        return self.ours == "true" and least <= (float(str(self.row[2])) if self.row[2:] else 0) + 1e-12
+
+    def with_merged_polygons(self, shape: Shape) -> Shape:
+        polygons = replace(shape, kind=COLLECTION, chains=(), members=tuple(part for part in shape.parts() if part.kind == POLYGON))
+        if self.is_true("ST_IsValid(a0)", replace(plain(polygons), kind=MULTIPOLYGON)):
+            return shape
+        merged = self.postgis.ask("ST_UnaryUnion(a0)", ["geometry"], (plain(polygons),))
+        if not isinstance(merged, str):
+            return shape
+        return replace(plain(polygons), members=(from_hex(merged), *(plain(part) for part in shape.parts() if part.kind < POLYGON)))
+
     def are_results_within(self, distance: float) -> bool:
         """Tells whether each result is within a distance of the other. That of geographies is in metres."""
         if not self.both_answer():
@@ -154,7 +184,7 @@ class Case(Difference):
             return False
         if self.function.startswith("cover"):
             outer, inner = sphere.gnomonic(self.shapes)[:: 1 if self.function == "covers" else -1]
-            return self.ours == str(self.is_true("ST_IsEmpty(a1) OR ST_Covers(ST_Buffer(a0, 1e-11), ST_Buffer(a1, 1e-12))", outer, inner)).lower()
+            return self.ours == str(self.is_true("ST_Covers(ST_Buffer(a0, 1e-11), ST_Buffer(a1, 1e-12))", outer, inner)).lower()
         angle = 0 if self.intersect_on_sphere() else sphere.angle_between(*self.shapes)
         if self.function in ("intersects", "dwithin"):
             return self.ours == str(angle * sphere.RADIUS <= float(str(self.row[2]) if self.row[2:] else 0)).lower()

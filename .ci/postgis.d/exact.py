@@ -95,7 +95,8 @@ class Arrangement:
             for known, own in zip(faces[a] + faces[b], sides * 2):
                 known += own
         self.nodes = {
-            at: [operand.locate(at, own or [operand.encloses(at)]) for operand, own in zip(operands, around)] for at, around in faces.items()
+            at: [operand.locate(at, own or [operand.encloses(at)]) for operand, own in zip(operands, around)]
+            for at, around in faces.items()
         }
 
     def matrix(self) -> str:

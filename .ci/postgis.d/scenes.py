@@ -95,7 +95,8 @@ class Scene:
         if kind == POLYGON and self.has_flat_polygons and "Z" in self.extra:
             across, up, height = (random.randint(-1, 1) for _ in "xyz")
             chains = tuple(
-                tuple((x, y, across * (x - self.left) + up * (y - self.bottom) + height, *rest) for x, y, _, *rest in ring) for ring in chains
+                tuple((x, y, across * (x - self.left) + up * (y - self.bottom) + height, *rest) for x, y, _, *rest in ring)
+                for ring in chains
             )
         if kind == LINE and random.random() < 0.12:
             chains = self.polygon(0, 1)[:1]

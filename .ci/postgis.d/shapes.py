@@ -32,7 +32,7 @@ IN_STATEMENTS = re.compile(
     r"st_asmvt |st_swapordinates|st_asgeojson\(record|postgis_\w*(version|scripts)|st_estimatedextent|find_srid|(add|drop|update)geometry"
 )
 # Only other functions call these: the types' input and output, and the parts of the extension's script and of its index searches.
-INTERNAL = re.compile(r"_postgis_|_st_transform|_st_search_box|(geometry|geography|box[23]d|spheroid)_(in|out|recv|send|typmod_in|typmod_out)\(")
+INTERNAL = re.compile(r"_postgis_|_st_transform|_st_search_box|(geometry|geography|box[23]d|spheroid)_(recv|send|(typmod_)?(in|out))\(")
 
 
 class Comparison:
@@ -69,18 +69,18 @@ class Comparison:
             yield "\n    ".join([f"{call}: {len(wrong)} of {len(rows)} differ", *shortest])
 
 
-def check_extremes(sextant: Server, call: Call, rows: list[Row]) -> Iterator[str]:
-    """Looks for panics and slow calls. A batch that takes longer than one call may is divided."""
-    start = time.monotonic()
+def check_extremes(sextant: Server, call: Call) -> Iterator[str]:
+    """Reports the first call that panics or is slow."""
+    arguments = Arguments(call, Random(f"{SEED} {call}"), is_extreme=True)
     # A grid is a stream of any length, of which the first rows are enough.
-    answers = sextant.evaluate(f"({call.expression.replace('::text)', ' LIMIT 1000)')}) IS NULL", call.types, rows)
-    seconds = time.monotonic() - start
-    yield from [f"{call}: {Difference(call, row, answer, None)}" for row, answer in zip(rows, answers) if is_panic(answer)][:1]
-    if seconds > CALL_SECONDS_MAX and len(rows) == 1:
-        yield f"{call} took {seconds:.0f} s: {Difference(call, rows[0], answers[0], None)}"
-    elif seconds > CALL_SECONDS_MAX:
-        for row in rows:
-            yield from check_extremes(sextant, call, [row])
+    expression = f"({call.expression.replace('::text)', ' LIMIT 1000)')}) IS NULL"
+    for _ in range(EXTREME_ROWS if call.types else 0):
+        row, start = arguments.row(), time.monotonic()
+        answer = sextant.ask(expression, call.types, row)
+        seconds = time.monotonic() - start
+        if is_panic(answer) or seconds >= CALL_SECONDS_MAX:
+            yield f"{call} after {seconds:.0f} s: {Difference(call, row, answer, None)}"
+            return
 
 
 def problems(comparison: Comparison, pattern: str) -> Iterable[str]:
@@ -100,11 +100,10 @@ def problems(comparison: Comparison, pattern: str) -> Iterable[str]:
         yield from compare_statements(sextant, postgis, Random(SEED))
     if re.search(pattern, "indexes"):
         yield from compare_indexes(sextant, Random(SEED), max(comparison.count // 20, 400))
-    sextant.run(f"SET statement_timeout = '{2 * CALL_SECONDS_MAX}s'")
+    sextant.run(f"SET statement_timeout = '{CALL_SECONDS_MAX}s'")
     for call in generated:
         if re.search(pattern, f"extremes {call}"):
-            arguments = Arguments(call, Random(f"{SEED} {call}"), is_extreme=True)
-            yield from check_extremes(sextant, call, [arguments.row() for _ in range(EXTREME_ROWS)])
+            yield from check_extremes(sextant, call)
 
 
 def main(sextant_port: str, postgis_port: str, count: str = "100000", pattern: str = "") -> int:
