@@ -4,11 +4,11 @@ import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from itertools import pairwise
+from itertools import pairwise, product
 
 import sphere
 from calls import Call
-from compare import NUMBER, Difference, differences, is_panic, measure
+from compare import NUMBER, Difference, differences, is_close, is_panic, measure
 from evidence import Case, distance_to_edge, plain
 from geometry import COLLECTION, LINE, MULTILINE, POINT, POLYGON, Shape
 from servers import CRASH, Answer, Row, Server
@@ -16,11 +16,13 @@ from servers import CRASH, Answer, Row, Server
 PREDICATES = r"_?st_(intersects|disjoint|contains|containsproperly|within|covers|coveredby|equals|touches|crosses|overlaps|relate)"
 OVERLAYS = r"st_(intersection|(sym|symmetric)?difference|(unary|mem)?union)"
 SIDE = "(ST_{0}Max(a1) - ST_{0}Min(a1))"
+GAP = "ST_Distance(ST_LineInterpolatePoint(a0, {}), a1)"
+VALID_IN_PROJECTION = "ST_IsValid(ST_CollectionExtract(ST_Transform(a0, _ST_BestSRID(a0::geography)), 3))"
 PLANAR = r"( aggregate)?\((geometry|text)"
 NEED_VALID_INPUT = (
     rf"{PREDICATES}|{OVERLAYS}|<->|geo\w+_distance|_?st_(buffer|3ddwithin|3dinter|\w*distance|dwithin|dfully|closest|shortest|longest"
     r"|convexhull|clipbybox|subdivide|split|asmvtgeom|pointonsurface|simplifypreserve|orientedenv|buildarea|polygonize|minimumb"
-    r"|normalize|segmentize|lineinterpolate)"
+    r"|normalize|segmentize|lineinterpolate|centroid\(geography)"
 )
 CRASH_ON_EMPTY_MEMBERS = (
     r"st_(assvg|asgml|removerepeatedpoints|node|(mem)?union( |\(geometry[^,])|unaryunion|hausdorff|issimple"
@@ -114,6 +116,24 @@ def with_open_lines(shape: Shape) -> Shape:
     return shape if members == shape.members else replace(shape, kind=COLLECTION, members=members)
 
 
+def is_least_of_parts(case: Case) -> bool:
+    ones, others = ([part for part in shape.parts() if part.chains] for shape in case.shapes) if len(case.shapes) == 2 else ([], [])
+    answers = [case.postgis.ask(case.call.expression, case.call.types, (*pair, *case.row[2:])) for pair in product(ones, others)]
+    if case.function != "3ddistance":
+        return case.ours == "true" and "true" in answers
+    distances = [float(answer) for answer in answers if isinstance(answer, str)]
+    return bool(distances) and isinstance(case.ours, str) and is_close(float(case.ours), min(distances))
+
+
+def runs_twice(case: Case) -> bool:
+    return case.is_true("ST_Length(a0) > ST_Length(ST_UnaryUnion(a0)) + 1e-9", plain(case.shapes[0]))
+
+
+def has_area_of_intersection(case: Case) -> bool:
+    area = case.postgis.ask("ST_Area(ST_Intersection(ST_SetSRID(a0, 0), a1::geometry))", case.call.types, case.row)
+    return case.measures is not None and isinstance(area, str) and float(area) > 0 and is_close(case.measures[0].area, float(area))
+
+
 def is_integral(case: Case) -> bool:
     return all(at[0].is_integer() for shape in case.shapes for at in shape.vertices())
 
@@ -174,7 +194,7 @@ RULES = [
         "for an empty shape, PostGIS skips checks, or returns NULL or a place at the origin",
         lambda case: any(shape.is_empty() for shape in case.shapes),
     ),
-    Rule(r"st_(polygon|rotate)\(", "an argument is NULL, and PostGIS first checks another", lambda case: case.row[1] is None),
+    Rule(r"st_(polygon|rotate)\(", "an argument is NULL, and PostGIS first checks another", lambda case: None in case.row),
     Rule(
         rf"{PREDICATES}|st_(hausdorff|frechet|dwithin|(mem)?union)",
         "PostGIS overlooks mixed SRIDs",
@@ -272,6 +292,42 @@ RULES = [
     ),
     Rule(r"st_asmvtgeom", "crossings are rounded to a neighbouring cell", lambda case: case.are_results_within(1.5)),
     Rule(r"st_asmvtgeom", "PostGIS drops the stretches on which a line turns back", turns_back),
+    Rule(
+        r"_?st_3d(distance|dwithin|intersects)",
+        "PostGIS misses the nearest member of a collection, and agrees for the members alone",
+        is_least_of_parts,
+    ),
+    Rule(
+        r"st_(simplify|split)\(",
+        "PostGIS drops or doubles the stretches on which a line turns back",
+        lambda case: case.both_answer() and (case.function == "split" or case.row[1] == "0") and runs_twice(case),
+    ),
+    Rule(
+        r"st_linelocatepoint",
+        "two places on the line are equally near",
+        lambda case: case.both_answer() and case.is_true(f"abs({GAP.format(case.ours)} - {GAP.format(case.theirs)}) < 1e-9", *case.shapes),
+    ),
+    Rule(
+        r"st_linesubstring",
+        "PostGIS's sum of lengths misses the end of a multiline",
+        lambda case: case.both_answer() and case.row[1] == "1" and case.results()[1].is_empty(),
+    ),
+    Rule(
+        r"st_locatealong",
+        "PostGIS reads uninitialised memory for a point with an offset",
+        lambda case: case.shapes[0].has(POINT) and case.row[2:] not in ((), ("0",)),
+    ),
+    Rule(
+        r"st_segmentize\(geography",
+        "PostGIS checks the length only if there is a segment",
+        lambda case: case.row[1] == "0" and all(len(chain) == 1 for chain in case.shapes[0].all_chains()),
+    ),
+    Rule(r"st_clipbybox2d", "GEOS's clipping loses area, and its intersection has Sextant's", has_area_of_intersection),
+    Rule(
+        r"st_buffer\(geography",
+        "the polygons are invalid or overlap in the projection",
+        lambda case: case.both_answer() and not case.is_true(VALID_IN_PROJECTION, plain(case.shapes[0])),
+    ),
     Rule(r"st_orientedenvelope", "GEOS loses digits far from the origin", lambda case: case.is_within(1e-6)),
     Rule(
         r"st_buffer",
@@ -291,7 +347,7 @@ RULES = [
     Rule(
         r"st_intersection\(geography",
         "GEOS loses parts in overlays of collections, as rational arithmetic shows for geometry",
-        lambda case: case.both_answer() and any(shape.kind == COLLECTION for shape in case.shapes),
+        lambda case: isinstance(case.ours, str) and any(shape.kind == COLLECTION for shape in case.shapes),
     ),
     Rule(
         r"st_area\(geography",

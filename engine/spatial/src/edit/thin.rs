@@ -140,7 +140,7 @@ fn triangle_area(a: Coord, b: Coord, c: Coord) -> f64 {
 /// Removes the vertices within the tolerance of the one before, and the points of a multipoint within the tolerance of another.
 pub fn remove_repeated_points(shape: &mut Shape, tolerance: f64) {
     match shape {
-        Shape::MultiPoint(all) => thin_points(all, tolerance),
+        Shape::MultiPoint(all) => thin_points(all, tolerance.max(0.0)),
         Shape::Collection(all) => all.iter_mut().for_each(|one| remove_repeated_points(one, tolerance)),
         _ => change_paths(shape, &mut |path, role| thin_path(path, tolerance, role.vertices_min())),
     }
