@@ -22,7 +22,7 @@ PLANAR = r"( aggregate)?\((geometry|text)"
 NEED_VALID_INPUT = (
     rf"{PREDICATES}|{OVERLAYS}|<->|geo\w+_distance|_?st_(buffer|3ddwithin|3dinter|\w*distance|dwithin|dfully|closest|shortest|longest"
     r"|convexhull|clipbybox|subdivide|split|asmvtgeom|pointonsurface|simplifypreserve|orientedenv|buildarea|polygonize|minimumb"
-    r"|normalize|segmentize|lineinterpolate|centroid\(geography)"
+    r"|normalize|segmentize|lineinterpolate|centroid)"
 )
 CRASH_ON_EMPTY_MEMBERS = (
     r"st_(assvg|asgml|removerepeatedpoints|node|(mem)?union( |\(geometry[^,])|unaryunion|hausdorff|issimple"
@@ -123,6 +123,10 @@ def is_least_of_parts(case: Case) -> bool:
         return case.ours == "true" and "true" in answers
     distances = [float(answer) for answer in answers if isinstance(answer, str)]
     return bool(distances) and isinstance(case.ours, str) and is_close(float(case.ours), min(distances))
+
+
+def is_hit(case: Case) -> bool:
+    return case.ours in ("0", "true") and case.is_true("ST_3DDistance(ST_Translate(a0, 0, 0, 1e-7), a1) < 2e-7", *case.shapes)
 
 
 def runs_twice(case: Case) -> bool:
@@ -328,6 +332,12 @@ RULES = [
         "the polygons are invalid or overlap in the projection",
         lambda case: case.both_answer() and not case.is_true(VALID_IN_PROJECTION, plain(case.shapes[0])),
     ),
+    Rule(
+        r"st_(normalize|simplifypreservetopology)",
+        "lines that cross have no direction as a ring, and no topology to preserve",
+        lambda case: case.both_answer() and not is_noded(case),
+    ),
+    Rule(r"_?st_3d(distance|dwithin|intersects)", "PostGIS misses a point in a polygon's plane, and finds it once it is raised", is_hit),
     Rule(r"st_orientedenvelope", "GEOS loses digits far from the origin", lambda case: case.is_within(1e-6)),
     Rule(
         r"st_buffer",
