@@ -29,6 +29,8 @@ impl Migration<'_> {
             false => self.create_schema(start).await?,
         };
         if report.is_ready {
+            // A generated column may need them for the copied rows.
+            self.carry_reference_systems().await?;
             self.start_copy(start, &mut report).await?;
         }
         if !report.is_ready {

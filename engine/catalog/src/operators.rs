@@ -182,6 +182,7 @@ mod tests {
         assert_eq!((found.function.symbol, found.result), ("+", SqlType::INT4));
         assert!(resolve_by_function("int4pl", &[SqlType::TEXT, SqlType::INT2]).is_none());
         assert_eq!(find_exact("=", &[SqlType::INT4, SqlType::INT8]).unwrap().oid, 15);
+        assert!(extension_operators().is_sorted_by(|a, b| a.oid < b.oid), "two operators share an OID");
         assert_eq!(by_oid(96).unwrap().function_name, "int4eq");
         assert!(all().iter().all(|one| one.commutator_oid == 0 || by_oid(one.commutator_oid).is_some()));
     }

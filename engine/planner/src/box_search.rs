@@ -4,7 +4,7 @@ use sextant_catalog::{AccessMethod, OperatorClass};
 use sextant_expr::{Call, Expr, extension_call, immutable};
 use sextant_values::extensions::{ClassSupport, search_for};
 use sextant_values::gist::{BoundsRef, Operation};
-use sextant_values::{Datum, SqlType};
+use sextant_values::{Comparison, Datum, SqlType};
 
 use super::selectivity::Columns;
 
@@ -28,6 +28,16 @@ fn implied_operator(call: &Call) -> Option<(&'static str, Option<&'static str>)>
         symmetric @ ("&&" | "&&&" | "~=") => Some((symmetric, None)),
         name => search_for(name).map(|search| (search.operator, search.widening)),
     }
+}
+
+/// Returns the call that must be true in `f(x) = true` or `f(x) IS TRUE`, as ORMs write predicates.
+pub(super) fn asserted_call(filter: &Expr) -> Option<&Expr> {
+    let asserted = match filter {
+        Expr::IsBool(true, false, asserted) => asserted,
+        Expr::Compare(Comparison::Eq, _, pair) if pair.1 == Expr::Const(Datum::Bool(true)) => &pair.0,
+        _ => return None,
+    };
+    matches!(asserted, Expr::Call(_)).then_some(asserted)
 }
 
 impl BoxSearch<'_> {

@@ -8,7 +8,7 @@ use sextant_tables::table::method::{IndexCondition, IndexMethod, IndexOperation}
 use sextant_values::SqlType;
 use sextant_values::key::KeyOrder;
 
-use super::box_search::BoxSearch;
+use super::box_search::{BoxSearch, asserted_call};
 use super::term::{has_all_rows, is_integer, is_value_of};
 use super::{AccessPath, Plan};
 
@@ -31,9 +31,10 @@ impl MethodAccess {
 
     /// Whether the index answers only comparisons, as a B-tree would.
     pub(super) fn has_only_comparisons(&self) -> bool {
-        self.conditions
-            .iter()
-            .all(|(condition, _)| matches!(condition, Expr::Compare(_, ty, _) if !ty.is_array()))
+        self.conditions.iter().all(|(condition, _)| {
+            matches!(condition, Expr::Compare(_, ty, _) if !ty.is_array())
+                && asserted_call(condition).is_none()
+        })
     }
 }
 
@@ -119,6 +120,9 @@ pub(super) fn distance_operands(expr: &Expr) -> Option<&[Expr]> {
 
 fn condition(index: &IndexInfo, method: &dyn IndexMethod, filter: &Expr) -> Option<IndexCondition<Expr>> {
     let one = match filter {
+        _ if let Some(found) = asserted_call(filter).and_then(|call| condition(index, method, call)) => {
+            return Some(found);
+        }
         Expr::And(parts) => {
             let parts: Vec<_> = parts.iter().filter_map(|part| condition(index, method, part)).collect();
             return (!parts.is_empty()).then_some(IndexCondition::All(parts));

@@ -1,17 +1,20 @@
 //! Plans a join without an equality as a nested loop, if an index method finds the matches of each row, as in
 //! `visit JOIN network ON network.addresses @> visit.address`.
 
+use sextant_catalog::TableInfo;
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
 use sextant_session::session::planner_switches::Method;
 use sextant_values::Comparison;
 
 use super::apply::parameterize_condition;
+use super::box_search::asserted_call;
 use super::join::{Side, side};
+use super::lookup::below_projection;
 use super::physical::build_replacement;
 use super::remapped::RemappedPlan;
 use super::selectivity::{TableColumn, combined_selectivity};
-use super::{Request, estimate, index_method, order, security};
+use super::{Request, estimate, index_method, order, partitions, security};
 use crate::PlannerContext;
 
 /// Whether an index of the table `inner` answers one of the join's conditions, in which the columns of `inner` come last.
@@ -20,14 +23,32 @@ fn has_index(inner: &Rel, conditions: &[Expr], outer_width: usize) -> bool {
     conditions
         .iter_mut()
         .for_each(|condition| parameterize_condition(condition, outer_width, &mut Vec::new()));
-    security::retain_for_access(inner, &mut conditions);
-    let access = order::table_of(inner).and_then(|table| index_method::choose(table, &conditions));
-    access.is_some_and(|access| !access.has_only_comparisons())
+    is_searched(inner, conditions)
+}
+
+/// Whether an index of the table, or of one of its partitions, answers one of the conditions.
+fn is_searched(rel: &Rel, mut conditions: Vec<Expr>) -> bool {
+    security::retain_for_access(rel, &mut conditions);
+    let any = |inputs: &[Rel]| inputs.iter().any(|input| is_searched(input, conditions.clone()));
+    match rel {
+        Rel::Partitions { of, inputs, .. } if partitions::is_template(inputs) => {
+            any(&partitions::sample_scans(of, inputs))
+        }
+        Rel::Partitions { inputs, .. } | Rel::Append(inputs) => any(inputs),
+        Rel::Project(input, exprs) => is_searched(input, below_projection(&conditions, exprs)),
+        _ => {
+            let access = order::table_of(rel).and_then(|table| index_method::choose(table, &conditions));
+            access.is_some_and(|access| !access.has_only_comparisons())
+        }
+    }
 }
 
 /// Estimates the rows of a table that pass `filters`, in which its columns start at `offset`.
 fn filtered_rows(rel: &Rel, filters: &[Expr], offset: usize) -> Option<f64> {
-    let table = order::table_of(rel)?;
+    let table = match rel {
+        Rel::Partitions { of, .. } => &of.parent_table,
+        _ => order::table_of(rel)?,
+    };
     let columns = |n: usize| {
         Some(TableColumn { table, column: n.checked_sub(offset).filter(|n| *n < table.columns.len())? })
     };
@@ -42,8 +63,13 @@ pub(super) fn build(
     on: Option<&Expr>,
     request: &Request,
 ) -> Option<RemappedPlan> {
-    let has_method = |rel: &Rel| {
-        order::table_of(rel).is_some_and(|table| table.indexes.iter().any(|index| index.entries.has_method()))
+    let is_indexed =
+        |table: &TableInfo| table.indexes.iter().any(|index| index.method.entry_kind().has_method());
+    let has_method = |rel: &Rel| match rel {
+        Rel::Partitions { of, .. } => {
+            is_indexed(&of.parent_table) || of.children.last().is_some_and(|child| is_indexed(&child.table))
+        }
+        _ => order::table_of(rel).is_some_and(|table| is_indexed(table)),
     };
     if kind == JoinKind::Full || !(has_method(left) || has_method(right)) || !cx.allows(Method::BitmapScan) {
         return None;
@@ -59,7 +85,9 @@ pub(super) fn build(
         .zip(rows(left, Side::Left, 0))
         .is_some_and(|(right, left)| right < left);
     conditions.retain(|condition| side(condition, left_width) == Side::Both);
-    if conditions.iter().any(|condition| matches!(condition, Expr::Compare(Comparison::Eq, ..))) {
+    if conditions.iter().any(|condition| {
+        matches!(condition, Expr::Compare(Comparison::Eq, ..)) && asserted_call(condition).is_none()
+    }) {
         return None;
     }
     let nested_loop = |outer: &Rel, inner: &Rel, columns: Vec<Expr>, on| {

@@ -210,6 +210,11 @@ pub(super) fn column_of(expr: &Expr) -> Option<usize> {
 /// Estimates the selectivity of one condition.
 fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
     let share = match filter {
+        _ if let Some(share) =
+            box_search::asserted_call(filter).and_then(|call| box_search::selectivity(call, columns)) =>
+        {
+            share
+        }
         Expr::Const(value) => f64::from(u8::from(*value == Datum::Bool(true))),
         Expr::And(parts) => combined_selectivity(parts, columns),
         Expr::Or(parts) => 1.0 - parts.iter().map(|part| 1.0 - of(part, columns)).product::<f64>(),

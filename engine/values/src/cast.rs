@@ -396,7 +396,11 @@ pub fn common_type(types: &[SqlType]) -> Option<SqlType> {
         let same = types.iter().all(|ty| ty.typmod == first.typmod);
         return Some(SqlType { typmod: if same { first.typmod } else { -1 }, ..*first });
     }
-    if known.iter().any(|ty| ty.category() != first.category() || ty.category() == TypeCategory::Other) {
+    let is_spatial =
+        |ty: &SqlType| extensions::type_by_oid(ty.oid).is_some_and(|(of, _)| of.name == "postgis");
+    if known.iter().any(|ty| {
+        ty.category() != first.category() || ty.category() == TypeCategory::Other && !is_spatial(ty)
+    }) {
         return None;
     }
     let mut best = SqlType { typmod: -1, ..*first };

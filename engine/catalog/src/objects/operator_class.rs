@@ -155,6 +155,6 @@ mod tests {
             OperatorClass::all().len(),
             include_str!("operator_classes.txt").lines().count() + defined
         );
-        assert!(OperatorClass::all().is_sorted_by_key(|class| class.oid));
+        assert!(OperatorClass::all().is_sorted_by(|a, b| a.oid < b.oid), "two classes share an OID");
     }
 }

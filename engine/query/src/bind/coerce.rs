@@ -477,7 +477,8 @@ pub(super) fn convert(typed: TypedExpr, to: SqlType, explicit: bool) -> TypedExp
         expr: typed.expr,
         source_type: plain_from,
         target_type: plain_to,
-        explicit,
+        // A cast to an extension's type is the same in every context, so an index on one form serves the other.
+        explicit: explicit && !sextant_expr::has_extension_type(&[to]),
         is_compared: false,
         has_session_format: false,
         enum_type: None,

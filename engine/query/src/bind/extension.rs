@@ -148,7 +148,10 @@ impl Binder<'_> {
 
     /// Whether a schema-qualified function name is that of a function of an extension.
     pub(super) fn names_extension_function(&self, name: &ObjectName, local: LocalName<'_>) -> bool {
-        let extension = Extension::providing_any_overload_of(name.name()).zip(local.schema());
+        // The name of a type stands for the cast to it.
+        let of_type = || Extension::installable_type(name.name()).map(|(extension, _)| extension);
+        let extension =
+            Extension::providing_any_overload_of(name.name()).or_else(of_type).zip(local.schema());
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
         let is_copy = Extension::providing_copy_of(name.name()).is_some();

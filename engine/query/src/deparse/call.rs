@@ -77,6 +77,11 @@ impl Deparser<'_> {
     /// Converts a call such as `text(x)` if it is a cast for which PostgreSQL has no function.
     fn call_as_cast<'q>(&self, call: &'q FunctionCall, args: &[Term<'q>]) -> Option<Term<'q>> {
         let ([arg], [given]) = (&call.args[..], &types(args)[..]) else { return None };
+        if let Some((_, ty)) = Extension::installable_type(call.name.name())
+            && sextant_functions::find(call.name.name(), &[*given]).is_err()
+        {
+            return Some(self.cast_to(&arg.value, &ResolvedType { ty, user_type: None }));
+        }
         let ty = SqlType::from_name(call.name.name()).filter(|ty| ty.category() != TypeCategory::Pseudo)?;
         let is_function = sextant_functions::find(call.name.name(), &[*given]).is_ok()
             || given.oid != ty.oid && has_function(*given, ty);

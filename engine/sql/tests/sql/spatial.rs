@@ -55,6 +55,34 @@ async fn a_join_searches_the_larger_table_and_a_policy_comes_first() {
 }
 
 #[tokio::test]
+async fn an_index_serves_each_usual_spelling_of_a_search() {
+    let mut c = with_postgis().await;
+    c.run(&[
+        "create table fixes (n int, geom geometry) partition by hash (n)",
+        "create table even partition of fixes for values with (modulus 2, remainder 0)",
+        "create table odd partition of fixes for values with (modulus 2, remainder 1)",
+        "insert into fixes select n, st_point(n % 50, n / 50) from generate_series(0, 1999) n",
+        "create index on fixes using spgist (geom)",
+        "create index on fixes using gist (public.geography(geom))",
+        "create table zones as select st_makeenvelope(0.5, 0.5, 2.5, 2.5) area",
+        "analyze",
+    ])
+    .await;
+    for rest in [
+        "where geom && st_makebox2d('POINT(1 1)', 'POINT(2 2)')",
+        "where st_within(geom, st_makeenvelope(0.5, 0.5, 2.5, 2.5)) = true",
+        "where st_dwithin(geom, 'POINT(1.5 1.5)'::geography, 90000)",
+        "join zones on st_contains(area, geom)",
+        "join zones on st_contains(area, geom) = true",
+    ] {
+        let query = format!("select count(*) from fixes {rest}");
+        let plan = c.sql(&format!("explain {query}")).await;
+        assert!(plan.contains("Index Scan"), "{rest}: {plan}");
+        assert_eq!(c.sql(&query).await, "4", "{rest}");
+    }
+}
+
+#[tokio::test]
 async fn a_schema_name_cannot_become_part_of_the_script() {
     let mut c = open(&prepared_store()).await;
     c.sql(r#"create schema "a$$b""#).await;

@@ -283,7 +283,7 @@ mod tests {
             ("nlevel", &[SqlType::LTREE], 8400),
             ("cube_dim", &[SqlType::CUBE], 8606),
             ("icount", &[SqlType::INT4_ARRAY], 9000),
-            ("geometry_overlaps", &[SqlType::GEOMETRY, SqlType::GEOMETRY], 7000),
+            ("geometry_overlaps", &[SqlType::GEOMETRY, SqlType::GEOMETRY], 9600),
             ("st_extent", &[SqlType::GEOMETRY], 7160),
         ] {
             assert_eq!(member(name, args).map(|member| member.oid), Some(oid), "{name}");

@@ -30,7 +30,11 @@ pub(crate) fn check_default_class(
         || match method {
             AccessMethod::Gist if is_sortable_with("btree_gist") => true,
             AccessMethod::Gin if is_sortable_with("btree_gin") => true,
-            AccessMethod::Gist | AccessMethod::Gin | AccessMethod::Bloom | AccessMethod::Ivfflat => {
+            AccessMethod::Gist
+            | AccessMethod::Spgist
+            | AccessMethod::Gin
+            | AccessMethod::Bloom
+            | AccessMethod::Ivfflat => {
                 OperatorClass::default_for(method, ty).is_some_and(|class| is_available(view, class))
             }
             _ => false,

@@ -275,8 +275,11 @@ fn to_cluster_by(table: &TableInfo, name: &str) -> SqlResult<Arc<IndexInfo>> {
         SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
     })?;
     let refused = |message: String| Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+    // The rows are sorted by their values, which puts near shapes side by side.
+    let has_order = index.method == AccessMethod::Btree
+        || index.method == AccessMethod::Gist && index.columns.iter().all(|part| part.ty.is_comparable());
     match () {
-        () if index.method != AccessMethod::Btree => refused(format!(
+        () if !has_order => refused(format!(
             "cannot cluster on index \"{name}\" because access method does not support clustering"
         )),
         () if index.predicate.is_some() => refused(format!("cannot cluster on partial index \"{name}\"")),

@@ -54,7 +54,7 @@ pub(super) static EXTENSION: ExtensionDefinition = ExtensionDefinition {
     name: "postgis",
     version: about::VERSION,
     description: "shapes in the plane and on the Earth, with spatial indexes",
-    first_oid: 7000,
+    first_oid: 9600,
     types: &[
         ExtensionType::new::<Spatial>(SqlType::GEOMETRY, type_names!("geometry"), true)
             .with_named_modifiers(modifier::FUNCTIONS),

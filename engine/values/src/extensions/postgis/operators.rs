@@ -144,6 +144,9 @@ pub(super) const FUNCTIONS: &[Function<ScalarBody>] = &[
     // PostGIS casts the box to a polyhedral surface, which Sextant lacks.
     function!("geometry_overlaps", [GEOMETRY, BOX3D] -> BOOL, |_, a| in_plane(&a[0], &a[1], OVERLAPS)),
     function!("geometry_overlaps_nd", [GEOMETRY, BOX3D] -> BOOL, |_, a| overlaps_in_all_dimensions(a)),
+    // Without these, a box2d would fit both other overloads.
+    function!("geometry_overlaps", [GEOMETRY, BOX2D] -> BOOL, |_, a| in_plane(&a[0], &a[1], OVERLAPS)),
+    function!("geometry_overlaps_nd", [GEOMETRY, BOX2D] -> BOOL, |_, a| overlaps_in_all_dimensions(a)),
 ];
 
 pub(super) const OPERATORS: &[(&str, &str)] = &[
