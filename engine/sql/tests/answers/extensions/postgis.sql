@@ -129,7 +129,6 @@ select f_geometry_column, srid, type from geometry_columns where f_table_name = 
 --> geom|4326|POINT
 --> mercator|0|GEOMETRY
 
--- Also run with partitions.
 create table grid (id int primary key, geom geometry, spot geography, mercator geometry generated always as (st_transform(geom, 3857)) stored);
 --> CREATE TABLE
 
@@ -155,8 +154,10 @@ create index on grid using gist (st_transform(geom, 3857));
 --> CREATE INDEX
 
 create index on grid using gist (public.geography(geom)) where id < 900;
+--> CREATE INDEX
 
 cluster grid using grid_geom_idx;
+--> CLUSTER
 
 analyze grid;
 --> ANALYZE
@@ -211,5 +212,7 @@ select objoid::regclass, initprivs from pg_init_privs where privtype = 'e' order
 --> spatial_ref_sys|{postgres=arwdDxt/postgres,=r/postgres}
 
 select pg_typeof(coalesce(spot, geom)), spot = geom, geom && geom::box2d, geom::box2d && geom::box2d from places where id = 2;
+--> geography|t|t|t
 
 select indexdef from pg_indexes where tablename = 'grid' and indexdef like '%gist (geom)%';
+--> CREATE INDEX grid_geom_idx ON answers.grid USING gist (geom)
