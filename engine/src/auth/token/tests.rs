@@ -28,6 +28,7 @@ fn a_valid_token_gives_its_identity_and_only_the_named_claims() {
     let issuer = Issuer::new("a");
     for changes in [
         json!({}),
+        json!({"iss": "https://id.example/"}),
         json!({"aud": ["x", "db-main"], "exp": NOW - 59.0, "nbf": NOW + 59.0}),
         json!({"scope": null, "scp": ["sql", "read"]}),
     ] {
@@ -40,7 +41,8 @@ fn a_valid_token_gives_its_identity_and_only_the_named_claims() {
 fn each_claim_is_checked() {
     let issuer = Issuer::new("a");
     for changes in [
-        json!({"iss": "https://id.example/"}),
+        json!({"iss": "https://id.example/other"}),
+        json!({"iss": "https://id.example.org"}),
         json!({"iss": null}),
         json!({"aud": "db-branch"}),
         json!({"aud": "db-$volume"}),
