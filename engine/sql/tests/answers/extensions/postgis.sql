@@ -216,3 +216,7 @@ select pg_typeof(coalesce(spot, geom)), spot = geom, geom && geom::box2d, geom::
 
 select indexdef from pg_indexes where tablename = 'grid' and indexdef like '%gist (geom)%';
 --> CREATE INDEX grid_geom_idx ON answers.grid USING gist (geom)
+
+select st_asgml(v, 'POINT(1 2)'::geography, 2, 1, '') from generate_series(2, 3) v order by v;
+--> <Point srsName="urn:ogc:def:crs:EPSG::4326"><coordinates>1,2</coordinates></Point>
+--> <Point srsName="urn:ogc:def:crs:EPSG::4326"><pos srsDimension="2">2 1</pos></Point>

@@ -152,7 +152,9 @@ fn as_gml(version: Option<i64>, a: &[Datum]) -> SqlResult<Datum> {
     options.id = a.get(4).and_then(Datum::as_str).filter(|id| !(id.is_empty() && value.is_geography()));
     options.omits_dimension = flags & GML_WITHOUT_DIMENSION != 0;
     options.has_plain_lines = flags & GML_PLAIN_LINES != 0;
-    options.has_latitude_first = flags & GML_LATITUDE_FIRST != 0;
+    // In GML 3, the long name of a geographic system implies its official order of axes.
+    let has_official_order = value.is_geography() && version == Some(3) && flags & GML_LONG_CRS != 0;
+    options.has_latitude_first = flags & GML_LATITUDE_FIRST != 0 || has_official_order;
     if flags & GML_BOX != 0 {
         return Ok(Datum::text(markup::write_envelope(value.geometry()?, options)));
     }
