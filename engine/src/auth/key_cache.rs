@@ -86,7 +86,7 @@ pub(super) struct IssuerKeys {
 
 impl Drop for IssuerKeys {
     fn drop(&mut self) {
-        conditions::clear(Kind::TokenKeys, &self.condition);
+        conditions::clear(Kind::Certificate, &self.condition);
     }
 }
 
@@ -144,7 +144,7 @@ impl IssuerKeys {
         if let Some(failure) = failure.as_ref().filter(|_| failure != state.failure) {
             tracing::warn!("{failure}");
         }
-        conditions::set(Kind::TokenKeys, &self.condition, failure.clone());
+        conditions::set(Kind::Certificate, &self.condition, failure.clone());
         state.failure = failure;
     }
 

@@ -86,7 +86,6 @@ kinds! {
     CLOCK_SKEW "clock_skew" "a-clock-is-wrong",
     LOG_LINES_DROPPED "log_lines_dropped" "log-lines-are-dropped",
     CERTIFICATE "certificate" "a-certificate-ends-soon",
-    TOKEN_KEYS "token_keys" "the-keys-of-tokens-cannot-be-loaded",
     UPGRADE_UNFINISHED "upgrade_unfinished" "the-upgrade-is-not-finished",
     UNKNOWN "unknown" "health-has-a-finding",
 }

@@ -51,14 +51,12 @@ pub enum Kind {
     QuorumRepair,
     /// The controller cannot start or stop engines.
     RunnerFailing,
-    /// A certificate or authority expires soon, or cannot be loaded.
+    /// A certificate or authority expires soon, or it or the keys of a token issuer cannot be loaded.
     Certificate,
     /// A volume has reached its size limit, or is close to it.
     SizeLimit,
     /// A volume's writes are slowed by its rate limit.
     WriteRateLimit,
-    /// The keys of a token issuer cannot be loaded.
-    TokenKeys,
     /// A kind that only a newer build knows.
     #[serde(other)]
     Unknown,

@@ -37,7 +37,6 @@ fn classify(condition: &Condition) -> (Kind, Severity) {
         Raised::QuorumRepair => (Kind::NO_WRITE_QUORUM, Critical),
         Raised::RunnerFailing => (Kind::RUNNER_FAILING, Warning),
         Raised::Certificate => (Kind::CERTIFICATE, Warning),
-        Raised::TokenKeys => (Kind::TOKEN_KEYS, Warning),
         Raised::SizeLimit => (Kind::SIZE_LIMIT, Warning),
         Raised::WriteRateLimit => (Kind::WRITE_RATE_LIMIT, Notice),
         Raised::Unknown => (Kind::UNKNOWN, Warning),
@@ -71,11 +70,7 @@ fn effects(raised: Raised) -> (&'static str, &'static str) {
         Raised::QuorumRepair => ("Commits wait until a fourth copy is complete", INTACT),
         Raised::RunnerFailing => ("Running engines continue. Clients of stopped endpoints may wait", INTACT),
         Raised::Certificate => (
-            "Open connections continue. New ones fail once a certificate that they verify has expired",
-            INTACT,
-        ),
-        Raised::TokenKeys => (
-            "Sessions continue. Logins with tokens fail unless the engine has loaded the keys in the last day",
+            "Open connections continue. New ones fail once a certificate or a token key that they need has expired",
             INTACT,
         ),
         Raised::SizeLimit => ("At the limit, inserts and updates fail. Reads and deletions continue", INTACT),
@@ -117,9 +112,9 @@ fn remedy(raised: Raised) -> &'static str {
         Raised::RunnerFailing => "Look at the controller's log, and at its rights to start engines",
         Raised::Certificate => {
             "Replace the file; it is loaded without a restart. `sextant certs issue --renew` renews a cluster \
-             certificate, and `sextant certs init --renew` the cluster's authority"
+             certificate, and `sextant certs init --renew` the cluster's authority. For the keys of \
+             tokens, make their address reachable, or correct the rule in pg_hba.conf"
         }
-        Raised::TokenKeys => "Make the address of the keys reachable, or correct the rule in pg_hba.conf",
         Raised::SizeLimit => "Remove data, or raise the limit with `sextant volume limit`",
         Raised::WriteRateLimit => "If the load is intended, raise the limit with `sextant volume limit`",
         Raised::Unknown => "Run `sextant health` of the cluster's newest build",
