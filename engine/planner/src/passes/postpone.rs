@@ -1,12 +1,14 @@
 //! Postpones select list expressions until after the sort, as PostgreSQL does: volatile ones always, so that they
 //! run in the order of the result, and expensive ones under a LIMIT, so that they run only for its rows. The
-//! costly columns of a view or subquery move to the expression that uses them, for the same reason.
+//! costly columns of a view or subquery move to the expression that uses them, for the same reason. So do those that can fail, if a
+//! condition guards their use.
 
-use sextant_expr::rel::{JoinKind, Rel};
+use sextant_expr::rel::{AggregateCall, JoinKind, Rel};
 use sextant_expr::{Expr, SortKey};
 use sextant_values::{Datum, SqlType};
 
 use super::tree::{fenced, is_fence, map_inputs};
+use crate::fallibility::may_fail;
 
 /// PostgreSQL postpones a column that costs more than this many operators.
 const CHEAP_COST_MAX: f32 = 10.0;
@@ -20,6 +22,10 @@ pub(crate) fn apply(rel: Rel) -> Rel {
         Rel::Project(mut input, mut exprs) => {
             into_conditionals(&mut input, &mut exprs);
             Rel::Project(input, exprs)
+        }
+        Rel::Aggregate { mut input, mut keys, mut calls, always } => {
+            into_guarded_calls(&mut input, &mut keys, &mut calls);
+            Rel::Aggregate { input, keys, calls, always }
         }
         Rel::Sort(input, keys) => match above_sort(*input, keys) {
             sort @ Rel::Sort(..) => sort,
@@ -110,16 +116,42 @@ fn merge_subqueries(
     }
 }
 
-/// Moves the costly columns of subqueries into the conditional expressions of a projection that read them, so
+fn is_conditional(expr: &Expr) -> bool {
+    expr.any_subexpr(&mut |part| {
+        matches!(part, Expr::Case(..) | Expr::Switch(_) | Expr::Coalesce(_) | Expr::And(_) | Expr::Or(_))
+    })
+}
+
+/// Moves the costly and the fallible columns of subqueries into the conditional expressions of a projection that read them, so
 /// that they run only for the rows that need them.
 fn into_conditionals(input: &mut Rel, exprs: &mut [Expr]) {
-    let is_conditional = |expr: &Expr| {
-        expr.any_subexpr(&mut |part| {
-            matches!(part, Expr::Case(..) | Expr::Switch(_) | Expr::Coalesce(_) | Expr::And(_) | Expr::Or(_))
-        })
-    };
     if exprs.iter().any(is_conditional) {
         merge_subqueries(input, exprs, &|_, expr| !is_conditional(expr), Expr::is_costly);
+        merge_fallible(input, exprs.iter_mut().map(|expr| (is_conditional(expr), expr)).collect());
+    }
+}
+
+/// Moves the fallible columns of subqueries into the aggregate calls that read them under a FILTER or in a conditional expression.
+fn into_guarded_calls(input: &mut Rel, keys: &mut [(Expr, SqlType)], calls: &mut [AggregateCall]) {
+    let mut readers: Vec<_> = keys.iter_mut().map(|(key, _)| (is_conditional(key), key)).collect();
+    for call in calls {
+        let has_filter = call.filter.is_some();
+        readers.extend(call.exprs_mut().map(|expr| (has_filter || is_conditional(expr), expr)));
+    }
+    merge_fallible(input, readers);
+}
+
+/// Moves a cheap column that can fail into its readers, if a condition guards each of them.
+fn merge_fallible(input: &mut Rel, readers: Vec<(bool, &mut Expr)>) {
+    if !readers.iter().any(|(is_guarded, _)| *is_guarded) {
+        return;
+    }
+    let mut early = Vec::new();
+    for (_, expr) in readers.iter().filter(|(is_guarded, _)| !is_guarded) {
+        expr.collect_columns(&mut early);
+    }
+    if let Some(columns) = take_late_of_subquery(input, early, |expr| may_fail(expr) && !expr.is_costly()) {
+        readers.into_iter().for_each(|(_, expr)| expr.substitute_columns(&columns));
     }
 }
 

@@ -213,6 +213,10 @@ impl Binder<'_> {
             let version = self.catalog_version().unwrap_or_default();
             return sextant_system_views::by_oid(version, column.item_oid)?.primary_key();
         }
+        // A subquery's column only originates in the table. Earlier releases have stored definitions that rely on the key all the same.
+        if column.item_oid != column.table_oid && self.recorded_references().is_none() {
+            return None;
+        }
         let key = self.catalog_snapshot.table(column.table_oid)?.primary_key()?;
         key.is_always_unique().then(|| key.plain_columns())?
     }

@@ -17,7 +17,7 @@ use super::insert::InsertSource;
 use super::locking::Locks;
 use super::privileges::WritePath;
 use super::returning::Returning;
-use super::select::returning_columns;
+use super::select::result_columns;
 use super::view::DmlKind;
 use super::view_stack::ViewStack;
 use super::{Binder, BoundCheck, Scope, Triggers};
@@ -272,7 +272,7 @@ impl Binder<'_> {
             return Ok(Returning::default());
         }
         let outputs = self.outputs(items, &dml_scope.scope)?;
-        let columns = returning_columns(&outputs, &dml_scope.scope);
+        let columns = result_columns(&outputs, &dml_scope.scope);
         self.result_domains = outputs.iter().map(|output| output.typed.domain).collect();
         Ok(Returning {
             exprs: outputs

@@ -55,9 +55,10 @@ impl Binder<'_> {
 
     /// Adds the hidden marker column to each relation on the nullable side of an outer join that needs one.
     pub(super) fn with_presence(&self, (rel, mut scope): (Rel, Scope)) -> (Rel, Scope) {
+        // Only the table itself counts, because an outer join inside a subquery can make any column NULL.
         let is_never_null = |column: &ScopeColumn| {
             let stored =
-                self.catalog_snapshot.table(column.table_oid).zip(usize::try_from(column.attnum - 1).ok());
+                self.catalog_snapshot.table(column.item_oid).zip(usize::try_from(column.attnum - 1).ok());
             stored.is_some_and(|(table, n)| {
                 n < table.columns.len() && self.catalog_snapshot.has_valid_not_null(table, n)
             })

@@ -8,7 +8,7 @@ use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::assign::DmlScope;
 use super::from::scope_from_columns;
-use super::select::returning_columns;
+use super::select::result_columns;
 use super::view::DmlTarget;
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
@@ -115,7 +115,7 @@ impl Binder<'_> {
             added.push(action);
         }
         let (outputs, has_versions) = (self.outputs(items, &scope)?, !added.is_empty());
-        let columns = returning_columns(&outputs, &scope);
+        let columns = result_columns(&outputs, &scope);
         self.result_domains = outputs.iter().map(|output| output.typed.domain).collect();
         let inputs = (0..dml_scope.scope.columns.len()).map(|n| {
             let mut input = dml_scope.to_runtime_row(target, Expr::Column(n));

@@ -133,6 +133,7 @@ impl Binder<'_> {
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
         }
+        let columns = result_columns(&outputs[..shown], &scope);
         if is_grouped {
             let exprs = exprs_of(&mut outputs).chain(&mut having).chain(windows.exprs_mut()).collect();
             rel = self.group(rel, (grouping, calls), exprs, &mut sets, &scope)?;
@@ -153,7 +154,6 @@ impl Binder<'_> {
             rel = sets.project_all_calls(rel);
             exprs_of(&mut outputs).for_each(|expr| sets.replace_with_columns(expr));
         }
-        let columns = columns(&outputs[..shown], &scope, is_grouped);
         let domains = outputs[..shown].iter().map(|output| output.typed.domain).collect();
         let is_distinct = select.distinct == Some(Distinct::Rows);
         if is_distinct && outputs.len() > shown {
@@ -481,22 +481,17 @@ pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<
     }
 }
 
-/// Describes the result columns. A plain column reference reports its source table and column, unless the query is grouped.
-fn columns(outputs: &[Output], scope: &Scope, grouped: bool) -> Vec<Column> {
+/// Describes the result columns. A plain column reference reports its source table and column.
+pub(super) fn result_columns(outputs: &[Output], scope: &Scope) -> Vec<Column> {
     let describe = |output: &Output| {
         let origin = match output.typed.expr {
-            Expr::Column(n) if !grouped => scope.columns.get(n).map(|c| (c.table_oid, c.attnum)),
+            Expr::Column(n) => scope.columns.get(n).map(|c| (c.table_oid, c.attnum)),
             _ => None,
         };
         let (table_oid, attnum) = origin.unwrap_or((0, 0));
         Column { table_oid, attnum, ..Column::new(output.name.clone(), output.typed.ty) }
     };
     outputs.iter().map(describe).collect()
-}
-
-/// Describes the result columns of RETURNING.
-pub(super) fn returning_columns(outputs: &[Output], scope: &Scope) -> Vec<Column> {
-    columns(outputs, scope, false)
 }
 
 fn reject_select_into(select: &ast::Select) -> SqlResult<()> {

@@ -16,7 +16,7 @@ use sextant_values::{Collation, Datum, PostgresVersion, SqlError, SqlResult, Sql
 use super::from::scope_from_columns;
 use super::locking::{Locks, is_hidden};
 use super::privileges::read_privileges;
-use super::select::returning_columns;
+use super::select::result_columns;
 use super::view::single_relation_query;
 use super::{Binder, BoundQuery, Scope, ScopeColumn, undefined_table};
 
@@ -192,7 +192,7 @@ impl Binder<'_> {
             let typed = self.expr(condition, &scope)?;
             rel = Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?);
         }
-        let columns = returning_columns(&outputs, &scope);
+        let columns = result_columns(&outputs, &scope);
         let domains: Vec<_> = outputs.iter().map(|output| output.typed.domain).collect();
         let mut exprs: Vec<Expr> = outputs.into_iter().map(|output| output.typed.expr).collect();
         exprs.extend((scope.columns.len() - ids.len()..scope.columns.len()).map(Expr::Column));
