@@ -99,3 +99,16 @@ fn providers_roles_arrive_without_powers() {
         migration.succeeds("cutover --timeout-s 150");
     }
 }
+
+#[test]
+#[ignore = "long tier"]
+fn a_creator_of_roles_still_manages_them_on_version_18() {
+    let Some(servers) = Servers::start(Source::Postgres18, &[]) else { return };
+    servers.first_databases().to.sql("select sextant_set_postgres_version(18)");
+    let migration = servers.create("shop");
+    migration.from.sql("create role manager login createrole; create table orders (id int primary key)");
+    migration.from.as_user("manager").sql("create role team; create role clerk; grant team to clerk");
+    migration.succeeds("start");
+    migration.succeeds("cutover --timeout-s 150");
+    migration.to.as_user("manager").sql("revoke team from clerk; drop role clerk");
+}

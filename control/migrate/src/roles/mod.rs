@@ -36,7 +36,7 @@ const BASELINE: &str = "roles.baseline";
 impl Migration<'_> {
     /// Decides which roles, memberships, privileges and settings the target gets, and reports the others.
     pub(crate) async fn roles(&mut self, start: &StartOptions, report: &mut CheckReport) -> Result<Plan> {
-        let (source, target) = (self.source.globals().await?, self.target.globals().await?);
+        let (source, target) = self.globals().await?;
         Ok(Plan::new(source, target, start.skip_unsupported, report))
     }
 
@@ -74,7 +74,7 @@ impl Migration<'_> {
             None => self.source.journal_get(BASELINE).await?,
             found => found,
         };
-        let (mut source, target) = (self.source.globals().await?, self.target.globals().await?);
+        let (mut source, target) = self.globals().await?;
         if !self.target.is_sextant().await? {
             drift::forget_unrelated_roles(&mut source, &target);
         }

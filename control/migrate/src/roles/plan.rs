@@ -97,10 +97,18 @@ impl Plan {
         }
         let creates_roles =
             |role: &str| source.has_flag(role, "CREATEROLE") && !source.has_flag(role, "SUPERUSER");
-        if let Some(roles) = self.new_roles(creates_roles).filter(|_| source.limits_createrole) {
-            let problem = format!(
-                "as in PostgreSQL 15, CREATEROLE lets these alter and grant every role that is no superuser: {roles}"
-            );
+        if let Some(roles) = self
+            .new_roles(creates_roles)
+            .filter(|_| source.limits_createrole != self.target.limits_createrole)
+        {
+            let problem = match source.limits_createrole {
+                true => format!(
+                    "as in PostgreSQL 15, CREATEROLE lets these alter and grant every role that is no superuser: {roles}"
+                ),
+                false => format!(
+                    "in the target, these manage only the roles that they hold WITH ADMIN OPTION, so grant them those: {roles}"
+                ),
+            };
             report.add(false, "createrole", "roles", problem);
         }
     }

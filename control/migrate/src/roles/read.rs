@@ -5,13 +5,27 @@ use sextant_client::{quote_identifier, quote_literal};
 use super::globals::{CONNECTION_LIMIT, FLAGS, Globals, Grantee, Property, VALID_UNTIL};
 use super::providers::is_providers;
 use crate::error::Result;
+use crate::migration::Migration;
 use crate::server::Server;
 
 /// The settings whose stored values are lists in SQL syntax.
 const LIST_SETTINGS: [&str; 3] = ["search_path", "session_preload_libraries", "local_preload_libraries"];
 
+impl Migration<'_> {
+    /// Reads the globals of the source and of the target.
+    pub(super) async fn globals(&mut self) -> Result<(Globals, Globals)> {
+        let needs_admin = self.source.limits_createrole().await? && self.target.limits_createrole().await?;
+        Ok((self.source.globals(needs_admin).await?, self.target.globals(needs_admin).await?))
+    }
+}
+
 impl Server {
-    pub(super) async fn globals(&mut self) -> Result<Globals> {
+    async fn limits_createrole(&mut self) -> Result<bool> {
+        let is_sextant = self.is_sextant().await?;
+        Ok(self.behaviour_version(is_sextant).await? >= 16)
+    }
+
+    async fn globals(&mut self, needs_admin: bool) -> Result<Globals> {
         let is_sextant = self.is_sextant().await?;
         let mut globals = Globals {
             // Providers refuse this catalog whatever its privileges say.
@@ -19,11 +33,11 @@ impl Server {
                 .try_rolled_back("SELECT rolname, rolpassword FROM pg_authid LIMIT 1")
                 .await?
                 .is_none(),
-            limits_createrole: self.behaviour_version(is_sextant).await? >= 16,
+            limits_createrole: self.limits_createrole().await?,
             ..Globals::default()
         };
         self.read_roles(&mut globals).await?;
-        self.read_memberships(is_sextant, &mut globals).await?;
+        self.read_memberships(is_sextant, needs_admin, &mut globals).await?;
         self.read_database(&mut globals).await?;
         self.read_role_settings(&mut globals).await?;
         Ok(globals)
@@ -70,15 +84,21 @@ impl Server {
         Ok(())
     }
 
-    /// Leaves out the memberships with only ADMIN that PostgreSQL 16 gives to a role's creator. CREATEROLE implies them in Sextant.
-    async fn read_memberships(&mut self, is_sextant: bool, globals: &mut Globals) -> Result<()> {
+    /// Reads the memberships. Those with only ADMIN, which a role's creator gets from version 16 on, count only if both sides need
+    /// them. Before that version, CREATEROLE implies them.
+    async fn read_memberships(
+        &mut self,
+        is_sextant: bool,
+        needs_admin: bool,
+        globals: &mut Globals,
+    ) -> Result<()> {
         let has_options = is_sextant || self.major_version() >= 16;
         let (inherits, may_set) =
             if has_options { ("m.inherit_option", "m.set_option") } else { ("r.rolinherit", "true") };
         let mut sql = format!(
             "SELECT pg_get_userbyid(m.roleid), r.rolname, r.rolinherit, bool_or(m.admin_option), bool_or({inherits}), bool_or({may_set})
              FROM pg_auth_members m JOIN pg_roles r ON r.oid = m.member
-             WHERE {inherits} OR {may_set} OR (m.admin_option AND NOT r.rolcreaterole) GROUP BY 1, 2, 3"
+             WHERE {inherits} OR {may_set} OR (m.admin_option AND ({needs_admin} OR NOT r.rolcreaterole)) GROUP BY 1, 2, 3"
         );
         if is_sextant {
             sql = format!("BEGIN; SET LOCAL sextant.postgres_version = 17; {sql}; ROLLBACK");

@@ -67,13 +67,13 @@ impl Ddl<'_> {
         Err(denied(format!("must have admin option on role \"{}\"", role.name)))
     }
 
-    /// Whether a membership has an ADMIN option from the bootstrap superuser, as a role's creator gets it, and the current role is not a
-    /// superuser. PostgreSQL would keep that grant beside the current role's. Here one membership stands for both.
-    fn is_grant_to_creator(&mut self, membership: &Membership) -> bool {
+    /// Whether a membership has an ADMIN option from the bootstrap superuser, as a role's creator gets it, and `grantor` is not a
+    /// superuser. PostgreSQL would keep that grant beside the one of `grantor`. Here one membership stands for both.
+    fn is_grant_to_creator(&mut self, membership: &Membership, grantor: u32) -> bool {
         membership.admin
             && membership.grantor == BOOTSTRAP_SUPERUSER_OID
             && self.limits_createrole()
-            && !self.is_superuser()
+            && !self.view().is_superuser(grantor)
     }
 
     /// Revokes the memberships that a member has granted with the ADMIN option which it loses, or fails with 2BP01 without `cascade`.
@@ -137,13 +137,14 @@ impl Ddl<'_> {
             let fresh = Membership::new(role.oid, *member, grantor);
             // The creator of a role keeps its ADMIN option, and gains the usual options with a grant.
             let of_creator = known.filter(|known| {
-                self.is_grant_to_creator(known) && known.inherit == Some(false) && !known.may_set
+                self.is_grant_to_creator(known, grantor) && known.inherit == Some(false) && !known.may_set
             });
             let base =
                 of_creator.map(|known| Membership { admin: true, grantor: known.grantor, ..fresh }).or(known);
             let new = with_options(base.unwrap_or(fresh), options);
-            let grantor =
-                base.filter(|base| self.is_grant_to_creator(base)).map_or(grantor, |base| base.grantor);
+            let grantor = base
+                .filter(|base| self.is_grant_to_creator(base, grantor))
+                .map_or(grantor, |base| base.grantor);
             if known == Some(new) {
                 let message = format!("role \"{shown}\" is already a member of role \"{}\"", role.name);
                 self.notices.push(Notice::new(message));
@@ -175,18 +176,19 @@ impl Ddl<'_> {
                 continue;
             };
             let loses_admin = known.admin && (options.is_empty() || options.contains(&("admin", false)));
-            if loses_admin && !self.is_grant_to_creator(known) {
+            let is_of_creator = self.is_grant_to_creator(known, self.ctx.role());
+            if loses_admin && !is_of_creator {
                 self.revoke_dependent_grants(known, cascade).await?;
             }
             match options {
-                [_, ..] if loses_admin && self.is_grant_to_creator(known) => {
+                [_, ..] if loses_admin && is_of_creator => {
                     let message = format!(
                         "only a superuser can revoke the ADMIN option that the creator of role \"{}\" has",
                         role.name
                     );
                     self.notices.push(Notice::warning(message));
                 }
-                [] if self.is_grant_to_creator(known) => {
+                [] if is_of_creator => {
                     let only_admin = Membership { inherit: Some(false), may_set: false, ..*known };
                     self.db.catalog.grant_membership(self.txn, only_admin).await?;
                 }

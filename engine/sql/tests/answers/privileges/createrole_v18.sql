@@ -114,3 +114,12 @@ revoke team from manager cascade;
 
 select pg_has_role('outsider', 'team', 'member');
 --> f
+
+-- A dump has one grant for each grantor.
+create role crew;
+
+grant crew to manager with admin option, inherit false, set false;
+
+grant crew to manager with inherit true granted by manager;
+
+select pg_has_role('manager', 'crew', 'set'), pg_has_role('manager', 'crew', 'usage'), pg_has_role('manager', 'crew', 'member with admin option');
