@@ -43,6 +43,8 @@ pub(super) struct Block {
     pub(super) used: bool,
     /// Whether the transaction was started only to hold the locks taken during planning, and no statement has run in it yet.
     pub(super) only_planned: bool,
+    /// Whether the next transaction has its start time already, because a replica has planned a statement of this request.
+    pub(super) has_start_time: bool,
     /// Whether the transaction comes from a query string with several statements.
     pub(super) is_of_several: bool,
     /// Whether a utility statement other than those for the modes has run.
@@ -122,7 +124,9 @@ impl Session {
         }));
         self.attach_receipt();
         self.show_modes();
-        self.context.record_transaction_start_time();
+        if !std::mem::take(&mut self.block.has_start_time) {
+            self.context.record_transaction_start_time();
+        }
     }
 
     /// Returns the modes of the current transaction, or of the next one if none is open.

@@ -203,6 +203,10 @@ impl Session {
     /// Begins a transaction before planning, to hold the locks that planning takes.
     fn begin_planning(&mut self) -> SqlResult<()> {
         if self.db.is_replica() {
+            // A replica takes no locks, but literals such as 'today' need the start time.
+            if self.block.txn.is_none() && !std::mem::replace(&mut self.block.has_start_time, true) {
+                self.context.record_transaction_start_time();
+            }
             return Ok(());
         }
         self.block.only_planned |= self.block.state == State::Idle;
