@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use sextant_engine::auth::check_file_of_option;
 use sextant_engine::auth::rules::shown::hba_file_rules;
 
 use super::DeployError;
@@ -31,7 +32,7 @@ fn can_be_distributed(name: &str) -> bool {
     names::is_plain(name) && name != LAYOUT_FILE && EXTENSIONS.iter().any(|ending| name.ends_with(ending))
 }
 
-/// Reads the files that belong with the rules in `dir`, and fails if an engine would miss one.
+/// Reads the files that belong with the rules in `dir`, and fails if an engine would miss one or could not use it.
 pub(super) fn read(dir: &Path, spec: &Spec) -> Result<LoginFiles, DeployError> {
     let (path, mut files) = (dir.join(HBA_FILE), LoginFiles::new());
     files.extend(read_text(&dir.join(IDENT_FILE))?.map(|text| (IDENT_FILE.to_owned(), text)));
@@ -43,6 +44,14 @@ pub(super) fn read(dir: &Path, spec: &Spec) -> Result<LoginFiles, DeployError> {
         };
         let options = row.rule.iter().flat_map(|rule| &rule.options);
         for (option, value) in options.filter_map(|option| option.split_once('=')) {
+            let check = |name: &str| {
+                let file = dir.join(name);
+                check_file_of_option((option, value), &file)
+                    .map_err(|why| refused(format!("cannot use {}: {why}", file.display())))
+            };
+            if option == "map" && files.contains_key(IDENT_FILE) && !spec.sets("engine", "ident_file") {
+                check(IDENT_FILE)?;
+            }
             if option == "map" && !has_maps {
                 return Err(refused(format!(
                     "the rule uses the map {value:?}, but {} does not exist. Create it",
@@ -68,6 +77,7 @@ pub(super) fn read(dir: &Path, spec: &Spec) -> Result<LoginFiles, DeployError> {
                     dir.join(name).display()
                 ))
             })?;
+            check(name)?;
             files.insert(name.to_owned(), text);
         }
     }

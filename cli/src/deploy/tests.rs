@@ -399,15 +399,20 @@ fn the_files_of_the_rules_reach_the_engines() {
 
     write("pg_hba.conf", &rules("keys.json"));
     assert_refused("keys.json does not exist");
-    write("keys.json", "first");
+    write("keys.json", "<html>Not found</html>");
+    assert_refused("cannot use");
+    let [first, second] = ["first", "second"].map(|id| sextant_testkit::tokens::Issuer::new(id).key_set());
+    write("keys.json", &first);
     assert_refused("pg_ident.conf does not exist");
+    write("pg_ident.conf", "soo alice app\n");
+    assert_refused("has no map");
     write("pg_ident.conf", "sso alice app\n");
     plan_into(dir.path(), &text).expect("planned");
     assert_eq!(read("db1", "pg_ident.conf").as_deref(), Some("sso alice app\n"));
-    assert_eq!((read("db2", "keys.json").as_deref(), read("db3", "keys.json")), (Some("first"), None));
+    assert_eq!((read("db2", "keys.json").as_deref(), read("db3", "keys.json")), (Some(&*first), None));
 
     // An engine must read new keys also if another service of its host restarts.
-    write("keys.json", "second");
+    write("keys.json", &second);
     let report = plan_into(dir.path(), &format!("{text}web_port = 8443\n")).expect("planned");
     let (restart, reload) = ("restart sextant-router`", "reload sextant-engine`");
     assert_steps(&report.steps, &["Copy", restart, restart, reload, reload]);

@@ -128,6 +128,10 @@ async fn bind_as_user(
 
 async fn distinguished_name(ldap: &mut Ldap, lookup: &Lookup, user: &str) -> Result<String, DirectoryError> {
     let (base, scope, filter, account) = match lookup {
+        // The name is then the whole bind name, such as `CORP\bob` or a distinguished name.
+        Lookup::Fixed { prefix, suffix } if prefix.is_empty() && suffix.is_empty() => {
+            return Ok(user.to_owned());
+        }
         Lookup::Fixed { prefix, suffix } => return Ok(format!("{prefix}{}{suffix}", dn_escape(user))),
         Lookup::Search { base, scope, filter, account } => (base, *scope, filter, account),
     };

@@ -50,6 +50,7 @@ use key_cache::KeyCache;
 pub(crate) use login::{Authenticated, LoginRequest};
 pub(crate) use metrics::{HANDSHAKES, register as register_metrics};
 use policy::Policy;
+pub use policy::check_file_of_option;
 use rules::Network;
 use sextant_node::certificate_expiry::{Purpose, record_loaded};
 use sextant_node::conditions::{self, Kind};

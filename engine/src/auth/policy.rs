@@ -97,3 +97,19 @@ fn check_files(rule: &Rule, folder: &Path, files: &AuthFilePaths) -> Result<(), 
         pem::load_root_store(&folder.join(path)).map(drop).map_err(|error| error.to_string())
     })
 }
+
+/// Checks the file that an option of a rule leads to, as an engine does when it reads the rules. `option` is `map` or one whose value
+/// is a path.
+///
+/// # Errors
+/// Why an engine could not use the file, or would admit nobody with it.
+pub fn check_file_of_option((option, value): (&str, &str), path: &Path) -> Result<(), String> {
+    match option {
+        "map" => match NameMaps::parse(&read(path)?).map_err(|mistake| mistake.to_string())?.has(value) {
+            true => Ok(()),
+            false => Err(format!("it has no map {value:?}")),
+        },
+        "jwks_file" => read_key_file(path).map(drop),
+        _ => pem::load_root_store(path).map(drop).map_err(|error| error.to_string()),
+    }
+}
