@@ -40,7 +40,7 @@ pub(crate) fn is_engine_end(body: &[u8]) -> bool {
 
 /// Whether an ErrorResponse refuses a login because of a limit on connections.
 pub(crate) fn is_too_many_connections(body: &[u8]) -> bool {
-    field(body, b'C') == "53300"
+    field(body, b'C') == "53300" && field(body, b'R') != sextant_node::router_protocol::LOGIN_THROTTLED
 }
 
 pub(crate) fn secret_too_long() -> RouterError {

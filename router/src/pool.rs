@@ -100,7 +100,16 @@ pub(crate) struct Pool {
 /// The right to use one of a pool's connections.
 pub(crate) type Place = OwnedSemaphorePermit;
 
-struct Waiter<'a>(&'a AtomicUsize);
+/// A client that is counted as waiting until this is dropped.
+pub(crate) struct Waiter<'a>(&'a AtomicUsize);
+
+impl Waiter<'_> {
+    /// Also returns the number of clients that were waiting already.
+    fn join(count: &AtomicUsize) -> (usize, Waiter<'_>) {
+        metrics::POOL_WAITING.inc();
+        (count.fetch_add(1, Relaxed), Waiter(count))
+    }
+}
 
 impl Drop for Waiter<'_> {
     fn drop(&mut self) {
@@ -126,8 +135,7 @@ impl Pool {
     /// Waits in the queue for a place.
     pub(crate) async fn wait_for_place(&self) -> Result<Place, RouterError> {
         let PoolLimits { size, queue_max, wait_max } = self.limits;
-        let (before, _waiter) = (self.waiting.fetch_add(1, Relaxed), Waiter(&self.waiting));
-        metrics::POOL_WAITING.inc();
+        let (before, _waiter) = Waiter::join(&self.waiting);
         if before >= queue_max {
             let message =
                 format!("all {size} pooled connections are in use, and {queue_max} clients are waiting");
@@ -197,11 +205,17 @@ pub(crate) struct Pools {
     all: Mutex<BTreeMap<[String; 3], Arc<Pool>>>,
     /// Keeps a burst of logins from using up the engine's sessions.
     pub(crate) logins: Semaphore,
+    /// The logins that wait until a pooled connection is closed for them.
+    waiting_logins: AtomicUsize,
 }
 
 impl Default for Pools {
     fn default() -> Pools {
-        Pools { all: Mutex::default(), logins: Semaphore::new(LOGINS_MAX) }
+        Pools {
+            all: Mutex::default(),
+            logins: Semaphore::new(LOGINS_MAX),
+            waiting_logins: AtomicUsize::new(0),
+        }
     }
 }
 
@@ -241,6 +255,26 @@ impl Pools {
                 .or_default(),
         );
         (pool, group)
+    }
+
+    /// Makes the clients that wait under an engine's limit on connections yield to a login.
+    pub(crate) fn wait_as_login(&self) -> Waiter<'_> {
+        Waiter::join(&self.waiting_logins).1
+    }
+
+    pub(crate) fn has_waiting_login(&self) -> bool {
+        self.waiting_logins.load(Relaxed) > 0
+    }
+
+    /// Closes an idle connection on the port `purpose`, to make room for a login of `user`. Only that user's own pools are searched if
+    /// they have connections, because the limit may be the role's. Returns whether one was idle, or `None` if no pool has any.
+    pub(crate) fn close_one_for(&self, purpose: &str, user: &str) -> Option<bool> {
+        let all = self.all.lock();
+        let has_connections = |pool: &Pool| pool.places_in_use() > 0 || !pool.idle.lock().is_empty();
+        let pools = all.iter().filter(|([port, ..], pool)| port == purpose && has_connections(pool));
+        let (own, others): (Vec<_>, Vec<_>) = pools.partition(|([_, name, _], _)| name == user);
+        let pools = [own, others].into_iter().find(|pools| !pools.is_empty())?;
+        Some(pools.iter().any(|(_, pool)| pool.idle.lock().pop_front().is_some()))
     }
 
     /// Closes the connections that have been idle for long, and those of pools without clients. They would keep engines from pausing,

@@ -43,6 +43,7 @@ async fn the_bound_statement_decides_where_it_runs() {
     .await;
     for (query, answer) in [
         ("select 'update t set n = 2'", "update t set n = 2"),
+        ("select 'now'::timestamptz = now()", "t"),
         ("begin read only; select pg_is_in_recovery(); commit", "t"),
     ] {
         // A replica that is behind is passed over for a while.
@@ -187,13 +188,10 @@ async fn no_read_is_stale_and_no_write_doubled_while_engines_pause_and_die() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_listener_on_a_replica_finds_each_row_or_is_ended() {
-    let volume = Volume::with_replicas(2, &[]);
-    let writer = volume.connect().await;
-    run(&writer, "create table jobs (n int)").await;
-    let (sender, mut heard) = tokio::sync::mpsc::unbounded_channel();
-    let settings = format!("host=127.0.0.1 port={} user=postgres", volume.port() + 2);
+/// Returns a session, and the receiver of its payloads and of the SQLSTATE that ends it.
+async fn listen_at(port: u16) -> (Client, tokio::sync::mpsc::UnboundedReceiver<String>) {
+    let (sender, heard) = tokio::sync::mpsc::unbounded_channel();
+    let settings = format!("host=127.0.0.1 port={port} user=postgres");
     let (listener, mut connection) = tokio_postgres::connect(&settings, NoTls).await.expect("a session");
     tokio::spawn(async move {
         while let Some(message) = std::future::poll_fn(|cx| connection.poll_message(cx)).await {
@@ -204,6 +202,15 @@ async fn a_listener_on_a_replica_finds_each_row_or_is_ended() {
             };
         }
     });
+    (listener, heard)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_listener_on_a_replica_finds_each_row_or_is_ended() {
+    let volume = Volume::with_replicas(2, &[]);
+    let writer = volume.connect().await;
+    run(&writer, "create table jobs (n int)").await;
+    let (listener, mut heard) = listen_at(volume.port() + 2).await;
     let mut next = async || tokio::time::timeout(Duration::from_secs(60), heard.recv()).await.ok().flatten();
     run(&listener, "listen jobs").await;
     assert_eq!(text(&listener, "notify jobs").await, "25006");
@@ -220,4 +227,42 @@ async fn a_listener_on_a_replica_finds_each_row_or_is_ended() {
     }
     switch_over(&volume).await;
     assert_eq!(next().await.as_deref(), Some("57P01"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lockout_on_the_writer_ends_the_routed_reads_of_a_pooled_client() {
+    let mut volume = Volume::with_replicas(1, &[]);
+    volume.start_router(&["--proxy-protocol", "--pool-size=2"]);
+    wait_for_replicas(volume.address(30), 1);
+    let admin = routed_client(&volume).await;
+    run(&admin, "create role leaver login; alter role leaver set sextant.route_reads = auto").await;
+    let client =
+        connect(&format!("host=127.0.0.1 port={} user=leaver dbname=postgres", volume.port() + 10)).await;
+    eventually("a replica serves the read", async || {
+        let before = placed_on_replicas(&volume);
+        (text(&client, "select 1").await == "1" && placed_on_replicas(&volume) > before).then_some(())
+    })
+    .await;
+    run(&admin, "alter role leaver nologin").await;
+    run(&admin, "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'leaver'").await;
+    eventually("the session ends", async || client.batch_execute("select 1").await.err()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_routed_read_sees_the_commit_of_a_notification() {
+    let mut volume = Volume::with_replicas(1, &[]);
+    volume.start_router(&["--proxy-protocol"]);
+    wait_for_replicas(volume.address(30), 1);
+    let (producer, worker) = (volume.connect().await, routed_client(&volume).await);
+    let (listener, mut heard) = listen_at(volume.port() + 10).await;
+    run(&producer, "create table jobs (n int)").await;
+    run(&listener, "listen jobs").await;
+    for n in 1..=by_tier(100, 300, 3000) {
+        let work = async {
+            assert_eq!(heard.recv().await, Some(n.to_string()));
+            assert_eq!(text(&worker, "select count(*) from jobs").await, n.to_string());
+        };
+        let job = format!("insert into jobs values ({n}); notify jobs, '{n}'");
+        tokio::join!(run(&producer, &job), work);
+    }
 }

@@ -142,3 +142,22 @@ fn a_development_cluster_serves_http_without_a_router() {
     );
     assert_eq!(response["results"][0]["rows"], json!([["7"]]), "{response}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_login_takes_the_place_of_a_pooled_connection_at_a_limit() {
+    let (volume, admin) = start(&[]).await;
+    run(&admin, "alter role ann connection limit 2").await;
+    let address = volume.address(29);
+    // Each connection string needs a login of its own.
+    let client = |n: usize| {
+        std::thread::spawn(move || {
+            let (mut http, url) = (Http::connect(address), format!("{ANN}&application_name=client{n}"));
+            (0..5)
+                .map(|_| http.sql(&url, &[], &batch(&["select pg_sleep(0.02)"])))
+                .find(|(status, _)| *status != 200)
+        })
+    };
+    assert_eq!(client(0).join().ok(), Some(None));
+    let clients: Vec<_> = (0..6).map(client).collect();
+    clients.into_iter().for_each(|one| assert_eq!(one.join().ok(), Some(None)));
+}

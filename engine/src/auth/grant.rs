@@ -54,6 +54,21 @@ pub(super) struct Granted {
     pub(super) facts: LoginFacts,
 }
 
+/// What an operator changes to lock a role out: its right to log in, and the generations of its grants.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Standing(Option<Vec<String>>);
+
+impl Standing {
+    pub(crate) fn of(volume: &Database, user: &str, database: &str) -> Standing {
+        let login = sextant_sql::lookup_login(volume, user, database).ok().filter(|login| login.can_login);
+        Standing(login.map(|login| generations(&login).cloned().collect()))
+    }
+}
+
+fn generations(login: &LoginInfo) -> impl Iterator<Item = &String> {
+    login.settings.iter().filter(|(name, _)| name.eq_ignore_ascii_case(GENERATION)).map(|(_, value)| value)
+}
+
 /// Returns the text with which a router knows an identity. It has one line.
 pub(crate) fn encode_identity(identity: &LoginIdentity) -> String {
     serde_json::json!([identity.system_user, identity.claims]).to_string()
@@ -98,8 +113,7 @@ impl Grantor {
     }
 
     fn key(&self, login: &LoginInfo, text: &[u8]) -> Key {
-        let generations = login.settings.iter().filter(|(name, _)| name.eq_ignore_ascii_case(GENERATION));
-        let names = generations.map(|(_, value)| value).chain([&login.name]);
+        let names = generations(login).chain([&login.name]);
         let names: Vec<&[u8]> = names.flat_map(|name| [name.as_bytes(), &[0]]).collect();
         hmac_sha256(&hmac_sha256(&self.0, &names), &[text])
     }

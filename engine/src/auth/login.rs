@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use bytes::{BufMut, Bytes};
-use sextant_node::router_protocol::GRANT_REQUEST;
+use sextant_node::router_protocol::{GRANT_REQUEST, LOGIN_THROTTLED};
 use sextant_node::sql_startup::SECRET_MESSAGE_BYTES_MAX;
 use sextant_sql::catalog::CatalogSnapshot;
 use sextant_sql::{Database, LoginIdentity, LoginInfo};
@@ -344,7 +344,9 @@ impl Authenticator {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         let message = format!("too many failed logins as user \"{user}\" from this address");
-        let error = SqlError::new(codes::TOO_MANY_CONNECTIONS, message).hint("Wait a minute, and try again.");
+        let error = SqlError::new(codes::TOO_MANY_CONNECTIONS, message)
+            .hint("Wait a minute, and try again.")
+            .routine(LOGIN_THROTTLED);
         Err(Stop::Refused(LoginFailure::TooManyTries, error))
     }
 

@@ -293,7 +293,7 @@ fn start_extensions(session: &mut Session, parameters: &Parameters, is_trusted: 
     }
     if is_trusted {
         session.start_placement_reports(
-            parameters.setting(OFFERS).map(|_| &*parameters.database),
+            parameters.setting(OFFERS).map(|_| (&*parameters.user, &*parameters.database)),
             &mut wire.out,
         );
     }

@@ -405,12 +405,12 @@ impl Session {
 
     /// Writes the pending notifications to `out`. Those that cannot be read from their file stay pending.
     pub fn write_notifications(&self, out: &mut BytesMut) {
-        (0..self.mailbox.part_count()).try_for_each(|_| self.mailbox.write_part(out)).ok();
+        (0..self.mailbox.part_count()).try_for_each(|_| self.write_some_notifications(out)).ok();
     }
 
     /// Writes a bounded part of the pending notifications to `out`. A failure ends the session, so that the client knows of the loss.
     pub(crate) fn write_some_notifications(&self, out: &mut BytesMut) -> Result<(), Failure> {
-        self.mailbox.write_part(out).map_err(Failure::Fatal)
+        self.mailbox.write_part(out, |out| self.report_position(out)).map_err(Failure::Fatal)
     }
 
     /// Writes the pending notifications, and sends them as the buffer fills.
@@ -559,6 +559,7 @@ impl Session {
 
     /// Prepares for a new request: clears a stale cancel request, applies changed settings and starts the timeout.
     fn begin_request(&mut self) {
+        self.block.has_start_time = false;
         self.guard.forget_cancel();
         self.settle_memory();
         self.follow_renames();

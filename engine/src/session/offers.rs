@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use sextant_node::router_protocol::{NEEDS_WRITER, OFFERS, Offer, PLACEMENT, REPLICA_BEHIND};
+use sextant_node::router_protocol::{NEEDS_WRITER, OFFERS, Offer, PLACEMENT, POSITION, REPLICA_BEHIND};
 use sextant_redo::Lsn;
 use sextant_sql::{IsolationLevel, OfferMode, StatementKind, TransactionModes, needs_writer};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -14,6 +14,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::block::State;
 use super::travel::AS_OF;
 use super::{Failure, Flow, Session, Settings, protocol_violation};
+use crate::auth::grant::Standing;
 use crate::wire::backend::parameter_status;
 
 /// How long a request that can still move waits for the replica to catch up.
@@ -45,6 +46,10 @@ pub(super) struct Offers {
     current: Option<Offer>,
     /// The name by which the router's clients know the database.
     database: String,
+    /// The role with which the router has logged in, and its standing at that time.
+    login: Option<(String, Standing)>,
+    /// The catalog version in which that standing was last checked, and whether it had changed.
+    revocation: (u64, bool),
 }
 
 pub(super) fn replica_behind() -> SqlError {
@@ -57,10 +62,11 @@ pub(super) fn replica_behind() -> SqlError {
 }
 
 impl Session {
-    /// Starts the reports for a trusted router. A replica also agrees to take offers if the router wants that for the database `offered`.
-    pub(crate) fn start_placement_reports(&mut self, offered: Option<&str>, out: &mut BytesMut) {
+    /// Starts the reports for a trusted router. A replica also agrees to take offers if the router wants that for the user and the database in `offered`.
+    pub(crate) fn start_placement_reports(&mut self, offered: Option<(&str, &str)>, out: &mut BytesMut) {
         self.offers.is_reported = true;
-        if let Some(database) = offered.filter(|_| self.is_on_replica()) {
+        if let Some((user, database)) = offered.filter(|_| self.is_on_replica()) {
+            self.offers.login = Some((user.to_owned(), Standing::of(&self.db, user, database)));
             database.clone_into(&mut self.offers.database);
             self.context.start_taking_offers();
             self.set_server_setting("in_hot_standby", "off");
@@ -75,6 +81,14 @@ impl Session {
 
     pub(super) fn take_offer(&mut self, body: &[u8]) -> Result<Flow, Failure> {
         self.offers.current = Some(Offer::decode(body).ok_or_else(|| protocol_violation("invalid offer"))?);
+        // Terminating a role's sessions on the writer does not reach this one, so it serves no role that has been locked out.
+        let version = self.db.catalog.version(None);
+        if let Some((user, standing)) =
+            self.offers.login.as_ref().filter(|_| version != self.offers.revocation.0)
+        {
+            self.offers.revocation =
+                (version, *standing != Standing::of(&self.db, user, &self.offers.database));
+        }
         Ok(Flow::Continue)
     }
 
@@ -99,7 +113,7 @@ impl Session {
             false => (OfferMode::Statement, self.runs_outside_block(kind)),
         };
         self.context.set_offer_mode(mode);
-        if is_allowed { Ok(()) } else { Err(needs_writer()) }
+        if is_allowed && !self.offers.revocation.1 { Ok(()) } else { Err(needs_writer()) }
     }
 
     fn runs_outside_block(&self, kind: &StatementKind) -> bool {
@@ -145,12 +159,23 @@ impl Session {
         let was_routing =
             self.routed.as_mut().is_some_and(|routed| std::mem::replace(&mut routed.routes_reads, routes));
         if routes {
-            let position = self.db.txns.pool().store().vdl().max(self.unresolved_commit());
+            let position = self.visible_position();
             let begin = self.statement_of_unused_block().unwrap_or_default();
             parameter_status(out, PLACEMENT, &format!("{}{begin}", position.0));
         } else if was_routing || was_offered {
             parameter_status(out, PLACEMENT, "");
         }
+    }
+
+    /// Tells a trusted router what routed reads must see from now on.
+    pub(super) fn report_position(&self, out: &mut BytesMut) {
+        if self.offers.is_reported {
+            parameter_status(out, POSITION, &self.visible_position().0.to_string());
+        }
+    }
+
+    fn visible_position(&self) -> Lsn {
+        self.db.txns.pool().store().vdl().max(self.unresolved_commit())
     }
 
     /// Returns a space and the statement that begins an equal block, if the open one has only been given its modes.

@@ -44,6 +44,10 @@ pub const RESPONSE_TOO_LARGE: &str = "ResponseTooLarge";
 /// has seen. While a replica's block has done nothing, a space and the statement that would begin it elsewhere follow. An empty
 /// value says that the setting is off.
 pub const PLACEMENT: &str = "sextant.placement";
+/// The ParameterStatus that precedes notifications. It has an LSN that covers their commits, which a routed read must then see.
+pub const POSITION: &str = "sextant.position";
+/// The routine of the error 53300 for a client that has failed to log in too often. No limit on connections is reached.
+pub const LOGIN_THROTTLED: &str = "LoginThrottled";
 /// The startup parameter, and the ParameterStatus with which a replica agrees, of a connection for [`Offer`]s.
 pub const OFFERS: &str = "sextant.offers";
 /// The routines of the errors with which a replica declines an [`Offer`]. It has committed nothing.

@@ -131,13 +131,7 @@ pub(crate) fn span(request: &[u8], state: &SessionState, is_in_block: bool) -> S
     if !may_have_several {
         return Span::One;
     }
-    let (mut names, mut kinds) = (Names::default(), Vec::new());
-    for message in messages(request) {
-        if let Action::Runs(more) = names.follow(message, state) {
-            kinds.extend(more);
-        }
-    }
-    match &kinds[..] {
+    match &kinds(request, state)[..] {
         [] | [_] => Span::One,
         [Kind::Commit { chain: false } | Kind::Rollback { chain: false }, ..] if is_in_block => {
             Span::AfterBlock
@@ -148,12 +142,40 @@ pub(crate) fn span(request: &[u8], state: &SessionState, is_in_block: bool) -> S
     }
 }
 
-/// Hashes a text without its numbers and quoted strings, so that the refusal of one INSERT stands for the next.
-fn hash_without_literals(text: &[u8], hasher: &mut SipHasher13) {
+fn kinds(request: &[u8], state: &SessionState) -> Vec<Kind> {
+    let (mut names, mut kinds) = (Names::default(), Vec::new());
+    for message in messages(request) {
+        if let Action::Runs(more) = names.follow(message, state) {
+            kinds.extend(more);
+        }
+    }
+    kinds
+}
+
+pub(crate) fn begins_block(request: &[u8], state: &SessionState) -> bool {
+    kinds(request, state).contains(&Kind::Begin)
+}
+
+/// Hashes a text without its numbers, quoted strings and comments, so that the refusal of one INSERT stands for the next.
+fn hash_without_literals(mut text: &[u8], hasher: &mut SipHasher13) {
     let is_of_name = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
-    for outside in text.split(|byte| *byte == b'\'').step_by(2) {
-        let words = outside.chunk_by(|one, next| is_of_name(one) == is_of_name(next));
-        words.filter(|word| !word[0].is_ascii_digit()).for_each(|word| hasher.write(word));
+    let after = |text: &[u8], start: usize, end: &[u8]| {
+        text[start..]
+            .windows(end.len())
+            .position(|part| part == end)
+            .map_or(text.len(), |at| start + at + end.len())
+    };
+    while let Some(first) = text.first() {
+        let (len, is_hashed) = match text {
+            [b'\'', ..] => (after(text, 1, b"'"), false),
+            [b'/', b'*', ..] => (after(text, 2, b"*/"), false),
+            [b'-', b'-', ..] => (after(text, 2, b"\n"), false),
+            _ => (text.iter().take_while(|byte| is_of_name(byte)).count().max(1), !first.is_ascii_digit()),
+        };
+        if is_hashed {
+            hasher.write(&text[..len]);
+        }
+        text = &text[len..];
     }
 }
 
@@ -305,6 +327,7 @@ mod tests {
         let mut refusals = Refusals::default();
         refusals.insert(of("insert into t1 values (1, 'a')"));
         assert!(refusals.contains(of("insert into t1 values (23, 'it''s')")));
+        assert!(refusals.contains(of("insert into t1 values (1, 'a')/*trace=ab0, isn't*/-- cd1")));
         assert!(!refusals.contains(of("insert into t2 values (1, 'a')")));
         (0..2 * GENERATION_TICKS).for_each(|_| refusals.age());
         assert!(!refusals.contains(of("insert into t1 values (1, 'a')")));

@@ -18,7 +18,7 @@ use crate::metrics::{self, GaugeGuard};
 use crate::pool::{Group, Place, Pool, Shared, exhausted};
 
 /// While an engine refuses further connections, how often a client looks for an idle one, and asks again.
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const REOPEN_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) type Connection = (Box<Backend>, Box<Shared>);
@@ -134,9 +134,14 @@ impl Session {
             };
             pool.close_one_outside(group);
             attempt = Instant::now() + REOPEN_INTERVAL;
-            while Instant::now() < attempt {
-                if let Some(idle) = self.idle_connection() {
-                    return Ok(Ok(idle));
+            loop {
+                if !self.volume.pools.has_waiting_login() {
+                    if let Some(idle) = self.idle_connection() {
+                        return Ok(Ok(idle));
+                    }
+                    if Instant::now() >= attempt {
+                        break;
+                    }
                 }
                 if began.elapsed() >= pool.limits.wait_max {
                     let cause = packet::field(&refusal[HEADER..], b'M');
@@ -147,6 +152,7 @@ impl Session {
                 }
                 sleep(POLL_INTERVAL).await;
             }
+            attempt = Instant::now();
         }
     }
 

@@ -21,7 +21,9 @@ use super::pooling::Connection;
 use super::{CLIENT_PART, Session, SessionEnd};
 use crate::backend::{Authenticator, Backend, StartupOutcome};
 use crate::conversation::cannot_move;
-use crate::conversation::placement::{Judge, Reason, Scan, Span, Verdict, declining, messages, scan, span};
+use crate::conversation::placement::{
+    Judge, Reason, Scan, Span, Verdict, begins_block, declining, messages, scan, span,
+};
 use crate::engines::{Advice, Engine};
 use crate::errors::is_engine_end;
 use crate::metrics::count_placement;
@@ -76,7 +78,7 @@ pub(super) struct Routing {
     paused_until: Option<Instant>,
     /// The fingerprint of the last accepted offer.
     accepted: u64,
-    /// Whether the next transaction is the retry of one that a replica has declined too late.
+    /// Whether the next block is the retry of a transaction that a replica has declined too late.
     is_retry: bool,
 }
 
@@ -189,10 +191,11 @@ impl Session {
     /// Sends a request to a replica. If that accepts it, its connection is the session's. Otherwise the session has none to a replica.
     async fn try_replica(&mut self, request: &Bytes, terms: Terms) -> Result<Reason, SessionEnd> {
         let is_in_block = self.is_on_replica();
-        let is_retry = self
-            .routing
-            .as_mut()
-            .is_some_and(|routing| !is_in_block && std::mem::take(&mut routing.is_retry));
+        // A pool of the client may test its connection before the retry.
+        let retrying = self.routing.as_mut().filter(|routing| {
+            routing.is_retry && !is_in_block && begins_block(request, &self.conversation.state)
+        });
+        let is_retry = retrying.is_some_and(|routing| std::mem::take(&mut routing.is_retry));
         let fingerprint = if let Terms::Free(fingerprint) = terms { Some(fingerprint) } else { None };
         let is_remembered =
             is_retry || fingerprint.is_some_and(|one| self.volume.reads.refusals.lock().contains(one));

@@ -35,8 +35,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_node::client_switch::SwitchedStatement;
 use sextant_node::router_protocol::{
-    BLOCK, BlockReport, EXTENSIONS, GRANT, IDENTITY, IDLE_LIMIT, OFFERS, OUTCOMES, PLACEMENT, RECEIPT,
-    RESUME, ReceiptReport,
+    BLOCK, BlockReport, EXTENSIONS, GRANT, IDENTITY, IDLE_LIMIT, OFFERS, OUTCOMES, PLACEMENT, POSITION,
+    RECEIPT, RESUME, ReceiptReport,
 };
 use sextant_pgwire::packet;
 use sextant_pgwire::password::{Key, hmac_sha256};
@@ -170,6 +170,7 @@ impl SessionState {
                 self.position = position.parse().unwrap_or(0);
                 return ParameterKind::Position(self.position);
             }
+            POSITION => return ParameterKind::Position(value.parse().unwrap_or(0)),
             "sextant.commit" | "sextant.sequences" | "sextant.described" => {}
             _ => self.digests = None,
         }

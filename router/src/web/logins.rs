@@ -16,6 +16,8 @@ use crate::session::Admission;
 
 /// How long a login is remembered. An old password works for that long.
 const LIFETIME: Duration = Duration::from_secs(10);
+/// The age from which one request renews a login, while the others still use it.
+const RENEWAL_AGE: Duration = Duration::from_secs(8);
 /// How long an unused login is remembered. It keeps its pool's connections open, for which DROP DATABASE waits five seconds.
 const IDLE_MAX: Duration = Duration::from_secs(2);
 /// The number of remembered logins. Further clients log in for each request.
@@ -25,6 +27,7 @@ struct Login {
     admission: Arc<Admission>,
     began: Instant,
     used: Instant,
+    is_being_renewed: bool,
 }
 
 pub(super) struct Logins {
@@ -62,6 +65,9 @@ impl Logins {
         let (mut known, now) = (self.known.lock(), Instant::now());
         let login = known.get_mut(key).filter(|login| now - login.began < LIFETIME)?;
         login.used = now;
+        if now - login.began >= RENEWAL_AGE && !std::mem::replace(&mut login.is_being_renewed, true) {
+            return None;
+        }
         Some(Arc::clone(&login.admission)).filter(|admission| admission.is_current())
     }
 
@@ -69,7 +75,10 @@ impl Logins {
         let mut known = self.known.lock();
         if known.len() < LOGINS_MAX || known.contains_key(&key) {
             let now = Instant::now();
-            known.insert(key, Login { admission: Arc::new(admission), began: now, used: now });
+            known.insert(
+                key,
+                Login { admission: Arc::new(admission), began: now, used: now, is_being_renewed: false },
+            );
         }
     }
 

@@ -138,7 +138,7 @@ impl Web {
         let (route, opening) = self.route(&startup, &host, origin).await?;
         let mut session =
             Box::new(Session::new(route, Conn::of_pipe(client), opening, Access::Request(credentials)));
-        session.log_in().await?;
+        session.log_in_for_request().await?;
         session.admission().into_iter().for_each(|admission| self.logins.remember(key, admission));
         Ok(session)
     }

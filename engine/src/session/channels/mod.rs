@@ -221,9 +221,13 @@ impl Mailbox {
         Ok(part)
     }
 
-    /// Writes the oldest notifications to `out`, at most one segment of them.
-    pub(super) fn write_part(&self, out: &mut BytesMut) -> SqlResult<()> {
-        for one in self.take_part()? {
+    /// Writes the oldest notifications to `out`, at most one segment of them. If there are any, `before` writes first.
+    pub(super) fn write_part(&self, out: &mut BytesMut, before: impl FnOnce(&mut BytesMut)) -> SqlResult<()> {
+        let part = self.take_part()?;
+        if !part.is_empty() {
+            before(out);
+        }
+        for one in part {
             backend::notification(out, one.process, &one.channel.1, &one.payload);
         }
         Ok(())
