@@ -85,23 +85,31 @@ const CHILD_COLUMNS: &str = "SELECT format('column %I of %s %s', own.attname, in
     FROM pg_inherits JOIN pg_attribute above ON above.attrelid = inhparent AND above.attnum > 0 AND NOT above.attisdropped
     JOIN pg_attribute own ON own.attrelid = inhrelid AND own.attname = above.attname
     WHERE own.attgenerated <> above.attgenerated OR $1 >= 18 AND above.attnotnull AND NOT own.attnotnull ORDER BY 1";
-const VIEWS: &str = "SELECT oid::regclass::text, pg_get_viewdef(oid) FROM pg_class WHERE relkind IN ('v', 'm') AND oid >= 16384
-    AND relpersistence <> 't' ORDER BY 1";
+/// Describes the partitions that have an identity of their own, which later versions refuse to attach.
+const PARTITION_IDENTITIES: &str = "SELECT format('column %I of the partition %s has its own identity', attname, attrelid::regclass)
+    FROM pg_depend JOIN pg_attribute ON (attrelid, attnum) = (refobjid, refobjsubid) JOIN pg_class c ON c.oid = attrelid
+    WHERE (classid, refclassid, deptype) = ('pg_class'::regclass, 'pg_class'::regclass, 'i') AND attidentity <> '' AND relispartition
+    ORDER BY 1";
+/// Selects the objects whose queries are bound when a dump is restored, each with a statement that binds them.
+const DEFINITIONS: &str = "SELECT 'view ' || oid::regclass, 'PREPARE bound AS ' || pg_get_viewdef(oid) || '; DEALLOCATE bound' FROM pg_class
+    WHERE relkind IN ('v', 'm') AND oid >= 16384 AND relpersistence <> 't'
+    UNION ALL SELECT 'routine ' || oid::regprocedure, pg_get_functiondef(oid) FROM pg_proc
+    WHERE oid >= 16384 AND pg_get_function_sqlbody(oid) IS NOT NULL ORDER BY 1";
 
 /// Describes the objects of a database whose definitions `version` would reject.
 async fn obstacles(client: &Client, version: u32) -> Result<Vec<String>, tokio_postgres::Error> {
-    let columns = client.query(CHILD_COLUMNS, &[&version.cast_signed()]).await?;
+    let mut columns = client.query(CHILD_COLUMNS, &[&version.cast_signed()]).await?;
+    columns.extend(client.query(PARTITION_IDENTITIES, &[]).await?);
     let mut found: Vec<String> = columns.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?;
-    let views = client.query(VIEWS, &[]).await?;
+    let definitions = client.query(DEFINITIONS, &[]).await?;
     client.batch_execute(&format!("SET sextant.postgres_version = {version}")).await?;
-    for view in views {
-        let (name, query): (String, String) = (view.try_get(0)?, view.try_get(1)?);
-        match client.prepare(&query).await {
+    for definition in definitions {
+        let (object, statement): (String, String) = (definition.try_get(0)?, definition.try_get(1)?);
+        let bound = client.batch_execute(&format!("BEGIN READ WRITE; {statement}")).await;
+        client.batch_execute("ROLLBACK").await?;
+        match bound {
             Err(error) if error.code() == Some(&SqlState::UNDEFINED_COLUMN) => {
-                found.push(format!(
-                    "view {name} reads what that version's catalogs lack: {}",
-                    describe(&error)
-                ));
+                found.push(format!("{object} reads what that version's catalogs lack: {}", describe(&error)));
             }
             Err(error) if error.code().is_none() => return Err(error),
             _ => {}

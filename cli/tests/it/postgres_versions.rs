@@ -19,6 +19,23 @@ async fn a_new_volume_has_version_18_and_its_tables_pass_the_check() {
     check(&client, &[(VERSION, "18|18"), ("select sum(size) from pg_ls_waldir()", "0")]).await;
     cluster.sextant(&["check"]).expect("the check finds nothing");
     check(&client, &[("select count(distinct dbid) > 1 from pg_stat_statements(false)", "t")]).await;
+
+    let views = "create schema stats; create extension pg_stat_statements; \
+                 create view slow as select calls from public.pg_stat_statements; \
+                 create view reads as select shared_blk_read_time from public.pg_stat_statements(true); \
+                 select public.pg_stat_statements_reset(); alter extension pg_stat_statements set schema stats";
+    client.batch_execute(views).await.unwrap();
+    let answers = [
+        (
+            "select (select count(*) >= 0 from slow), (select count(*) >= 0 from reads), count(*) from stats.pg_stat_statements_info",
+            "t|t|1",
+        ),
+        (
+            "select pg_get_viewdef('slow') ~ 'FROM stats.pg_stat_statements', to_regclass('public.pg_stat_statements')",
+            "t|",
+        ),
+    ];
+    check(&client, &answers).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -26,18 +43,30 @@ async fn a_volume_is_raised_only_if_its_dump_can_be_restored() {
     let mut cluster = Cluster::new();
     cluster.start(&["--postgres-version", "15"]);
     let objects = "create table parent (a int not null); create table child () inherits (parent); \
-                   alter table child alter a drop not null; create view writes as select checkpoints_timed from pg_stat_bgwriter";
+                   alter table child alter a drop not null; create view writes as select checkpoints_timed from pg_stat_bgwriter; \
+                   create function timed() returns bigint begin atomic select checkpoints_timed from pg_stat_bgwriter; end; \
+                   create function one() returns int return 1; create table whole (a int not null) partition by list (a); \
+                   create table part partition of whole default; alter table part alter a add generated always as identity";
     let client = cluster.connect().await;
     client.batch_execute(objects).await.unwrap();
     let refusal =
-        cluster.sextant(&["volume", "set-version", "18"]).expect_err("two objects stand in the way");
-    assert!(
-        refusal.contains("public.child allows NULL") && refusal.contains("view public.writes"),
-        "{refusal}"
-    );
+        cluster.sextant(&["volume", "set-version", "18"]).expect_err("four objects stand in the way");
+    for obstacle in [
+        "public.child allows NULL",
+        "view public.writes",
+        "routine public.timed()",
+        "public.part has its own identity",
+    ] {
+        assert!(refusal.contains(obstacle), "{refusal}");
+    }
     check(&client, &[(VERSION, "15|15")]).await;
 
-    client.batch_execute("alter table child alter a set not null; drop view writes").await.unwrap();
+    client
+        .batch_execute(
+            "alter table child alter a set not null; drop view writes; drop function timed; drop table part",
+        )
+        .await
+        .unwrap();
     cluster.sextant(&["volume", "set-version", "18"]).expect("the volume is raised");
     check(&cluster.connect().await, &[(VERSION, "18|18")]).await;
     cluster.sextant(&["volume", "set-version", "17"]).expect_err("a version cannot be lowered");

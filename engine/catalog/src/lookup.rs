@@ -477,7 +477,7 @@ impl TypeCatalog for NameResolver<'_> {
         match ty.oid {
             oids::REGCLASS => {
                 if let Some(name) = view.builtin_relation_name(oid) {
-                    return Some(name.to_owned());
+                    return Some(self.qualify_builtin(Extension::providing_catalog_object(name), name));
                 }
                 if view.type_info(oid).is_some_and(|info| is_composite(info)) {
                     return self.type_name(view, SqlType::from_oid_unchecked(oid));

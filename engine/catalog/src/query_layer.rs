@@ -161,6 +161,15 @@ impl CatalogSnapshot {
         self.query_layer?.relation_name(oid)
     }
 
+    /// Returns the schema under which a name is looked up among the system relations. That of the relation's extension stands for none.
+    pub fn system_relation_schema<'n>(&self, name: crate::LocalName<'n>) -> Option<&'n str> {
+        let is_of_extension = |schema: &str| {
+            let own = self.extension_schema(crate::Extension::providing_catalog_object(name.name())?)?;
+            Some(self.namespace(schema) == Some(own) && self.find_relation(own, name.name()).is_none())
+        };
+        name.schema().filter(|schema| is_of_extension(schema) != Some(true))
+    }
+
     /// Looks up the row type of a built-in relation whose rows are computed. With a leading underscore, it is the array type.
     #[must_use]
     pub fn builtin_row_type(&self, schema: Option<&str>, name: &str) -> Option<SqlType> {

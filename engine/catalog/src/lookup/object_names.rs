@@ -247,7 +247,9 @@ impl<'a> NameResolver<'a> {
         let parts = name_parts(text)?;
         let name = self.usable(self.local_relation_name(&parts)?)?;
         let version = self.reported_version.unwrap_or_else(|| view.postgres_version());
-        if let Some(oid) = view.query_layer()?.relation_oid_in(version, name.schema(), name.name()) {
+        if let Some(oid) =
+            view.query_layer()?.relation_oid_in(version, view.system_relation_schema(name), name.name())
+        {
             return Ok(oid);
         }
         if let Some(relation) = self.lookup_relation(name)? {

@@ -80,6 +80,14 @@ impl Extension {
             .filter(|extension| extension.defined_type().is_some())
     }
 
+    /// Returns the extension of a view or function that the catalogs show in `pg_catalog`, because it exists without the extension.
+    /// The extension's schema finds it too.
+    pub fn providing_catalog_object(name: &str) -> Option<&'static Extension> {
+        let is_member =
+            matches!(name, "pg_stat_statements" | "pg_stat_statements_info" | "pg_stat_statements_reset");
+        is_member.then(|| Extension::by_name("pg_stat_statements"))?
+    }
+
     /// Returns the extension that provides every built-in overload of the function `name`.
     pub fn providing_all_overloads_of(name: &str) -> Option<&'static Extension> {
         Extension::by_name(match name {

@@ -209,10 +209,11 @@ impl Catalog {
             Some(name) => {
                 self.record_not_null(txn, &NotNullConstraint::plain(domain, 0, name.to_owned())).await
             }
-            None if self.view(Some(txn)).has_not_null_record(domain, 0) => {
+            None => {
+                let constraint = NotNullConstraint::plain(domain, 0, String::new()).oid();
+                self.drop_comments_and_privileges(txn, ObjectAddress::Constraint(constraint)).await?;
                 self.set_numbered_property(txn, (domain, 1), NOT_NULL, "").await
             }
-            None => Ok(()),
         }
     }
 

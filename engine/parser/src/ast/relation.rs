@@ -184,6 +184,7 @@ pub struct CreateSchema {
 pub struct CreateStatistics {
     /// Whether IF NOT EXISTS is specified.
     pub if_not_exists: bool,
+    /// The name, which has no parts if the statement gives none.
     pub name: ObjectName,
     /// The statistics kinds: `ndistinct`, `dependencies` or `mcv`. An empty list means all.
     pub kinds: Vec<String>,

@@ -10,6 +10,11 @@ impl Parser<'_> {
         let set_of = self.eat(K::Setof);
         let mut ty = self.simple_type_name()?;
         ty.set_of = set_of;
+        self.with_array_bounds(ty)
+    }
+
+    /// Parses the brackets or the word ARRAY that may follow a type.
+    pub(crate) fn with_array_bounds(&mut self, mut ty: TypeName) -> Parse<TypeName> {
         if self.eat(K::Array) {
             let mut bound = None;
             if self.eat_sign(Sign::LeftBracket) {

@@ -234,10 +234,15 @@ impl Reader<'_> {
                 DataType::Named(ty)
             });
         }
-        if self.eat("rowtype") {
-            return Ok(DataType::RowOf(ty.name.parts));
+        let of_column = !self.eat("rowtype");
+        if of_column {
+            self.expect("type")?;
         }
-        self.expect("type")?;
-        Ok(DataType::Of(ty.name.parts))
+        let ty = self.p.with_array_bounds(ty)?;
+        Ok(match (ty.array_bounds.is_empty(), of_column) {
+            (true, true) => DataType::Of(ty.name.parts),
+            (true, false) => DataType::RowOf(ty.name.parts),
+            (false, _) => DataType::Named(crate::ast::TypeName { of_column, ..ty }),
+        })
     }
 }

@@ -90,7 +90,7 @@ pub enum DeclarationKind {
 /// The type of a PL/pgSQL variable.
 #[derive(Debug, Clone, PartialEq)]
 pub enum DataType {
-    /// An ordinary SQL type.
+    /// An ordinary SQL type, or an array of a `%TYPE`.
     Named(TypeName),
     /// The type of a column or variable: `t.a%TYPE` or `v%TYPE`.
     Of(Vec<String>),

@@ -233,6 +233,20 @@ impl Compiler<'_> {
                 None => Variable { user_type: other.user_type, ..Variable::new(other.kind.clone()) },
             });
         }
+        if let DataType::Named(array) = ty
+            && array.of_column
+            && self.find(&array.name.parts).is_some()
+        {
+            let element = self.declared(&DataType::Of(array.name.parts.clone()))?;
+            let (VariableKind::Scalar(ty), None) = (element.kind, element.user_type) else {
+                return Err(SqlError::unsupported(
+                    "an array of the %TYPE of a variable with a user-defined type",
+                )
+                .hint("Name the type itself."));
+            };
+            let array = sextant_catalog::identifiers::apply_array_bounds(ty, array)?;
+            return Ok(Variable::new(self.kind_of(array)));
+        }
         let (resolved, user_type) = self.resolver.resolve(ty)?;
         Ok(match ty {
             DataType::Named(_) => self.variable_of(resolved, user_type),

@@ -73,6 +73,14 @@ impl Binder<'_> {
                 let inner = self.resolve_variable_type(ty)?;
                 ResolvedType { ty: self.apply_variable_collation(inner.ty, collation)?, ..inner }
             }
+            DataType::Named(name) if name.of_column => {
+                let element = self.resolve_variable_type(&DataType::Of(name.name.parts.clone()))?;
+                let ty = match &element.user_type {
+                    Some(user) => self.value_type_as_named(user, name)?,
+                    None => sextant_catalog::identifiers::apply_array_bounds(element.ty, name)?,
+                };
+                ResolvedType { ty, ..element }
+            }
             DataType::Named(name) => {
                 self.local_type_or_row_type(name, resolver.local_name(&name.name.parts)?)?
             }

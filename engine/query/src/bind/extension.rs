@@ -150,8 +150,10 @@ impl Binder<'_> {
     pub(super) fn names_extension_function(&self, name: &ObjectName, local: LocalName<'_>) -> bool {
         // The name of a type stands for the cast to it.
         let of_type = || Extension::installable_type(name.name()).map(|(extension, _)| extension);
-        let extension =
-            Extension::providing_any_overload_of(name.name()).or_else(of_type).zip(local.schema());
+        let extension = Extension::providing_any_overload_of(name.name())
+            .or_else(|| Extension::providing_catalog_object(name.name()))
+            .or_else(of_type)
+            .zip(local.schema());
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
         let is_copy = Extension::providing_copy_of(name.name()).is_some();

@@ -36,7 +36,14 @@ const STRIP_NULLS: &[(&str, ArgumentDefault)] =
 const GRID: &[(&str, ArgumentDefault)] =
     &[("size", ArgumentDefault::Required), ("bounds", ArgumentDefault::Required)];
 
-/// The built-in functions that have named parameters, with each parameter's default.
+const PATTERN: &[(&str, ArgumentDefault)] = &[
+    ("string", ArgumentDefault::Required),
+    ("pattern", ArgumentDefault::Required),
+    ("flags", ArgumentDefault::Optional),
+];
+
+/// The built-in functions that have named parameters, with each parameter's default. A function has several entries if its overloads
+/// order their parameters differently.
 const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
     (
         "make_interval",
@@ -134,6 +141,63 @@ const PARAMETERS: &[(&str, &[(&str, ArgumentDefault)])] = &[
             ("gridsize", ArgumentDefault::Optional),
         ],
     ),
+    ("regexp_like", PATTERN),
+    ("regexp_match", PATTERN),
+    ("regexp_matches", PATTERN),
+    ("regexp_split_to_array", PATTERN),
+    ("regexp_split_to_table", PATTERN),
+    (
+        "regexp_count",
+        &[
+            ("string", ArgumentDefault::Required),
+            ("pattern", ArgumentDefault::Required),
+            ("start", ArgumentDefault::Optional),
+            ("flags", ArgumentDefault::Optional),
+        ],
+    ),
+    (
+        "regexp_instr",
+        &[
+            ("string", ArgumentDefault::Required),
+            ("pattern", ArgumentDefault::Required),
+            ("start", ArgumentDefault::Optional),
+            ("N", ArgumentDefault::Optional),
+            ("endoption", ArgumentDefault::Optional),
+            ("flags", ArgumentDefault::Optional),
+            ("subexpr", ArgumentDefault::Optional),
+        ],
+    ),
+    (
+        "regexp_substr",
+        &[
+            ("string", ArgumentDefault::Required),
+            ("pattern", ArgumentDefault::Required),
+            ("start", ArgumentDefault::Optional),
+            ("N", ArgumentDefault::Optional),
+            ("flags", ArgumentDefault::Optional),
+            ("subexpr", ArgumentDefault::Optional),
+        ],
+    ),
+    (
+        "regexp_replace",
+        &[
+            ("string", ArgumentDefault::Required),
+            ("pattern", ArgumentDefault::Required),
+            ("replacement", ArgumentDefault::Required),
+            ("start", ArgumentDefault::Optional),
+            ("N", ArgumentDefault::Optional),
+            ("flags", ArgumentDefault::Optional),
+        ],
+    ),
+    (
+        "regexp_replace",
+        &[
+            ("string", ArgumentDefault::Required),
+            ("pattern", ArgumentDefault::Required),
+            ("replacement", ArgumentDefault::Required),
+            ("flags", ArgumentDefault::Required),
+        ],
+    ),
     ("st_squaregrid", GRID),
     ("st_hexagongrid", GRID),
     ("json_strip_nulls", STRIP_NULLS),
@@ -172,32 +236,39 @@ impl Binder<'_> {
         args: Vec<TypedExpr>,
     ) -> SqlResult<Vec<TypedExpr>> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
-        let undefined = || self.undefined_function(name, &types);
-        let parameters = parameters(name).ok_or_else(undefined)?;
-        let mut places: Vec<Option<TypedExpr>> = vec![None; parameters.len()];
-        let mut named = false;
-        for (n, (written, arg)) in written.iter().zip(args).enumerate() {
-            let place = match &written.name {
-                Some(name) => parameters.iter().position(|(parameter, _)| parameter == name),
-                None if named => {
-                    let message = "positional argument cannot follow named argument";
-                    return Err(SqlError::new(sqlstate::SYNTAX_ERROR, message));
-                }
-                None => Some(n),
-            };
-            named |= written.name.is_some();
-            let place = place.and_then(|place| places.get_mut(place)).ok_or_else(undefined)?;
-            if place.replace(arg).is_some() {
-                return Err(undefined());
-            }
-        }
-        while matches!(places.last(), Some(None))
-            && matches!(parameters[places.len() - 1].1, ArgumentDefault::Optional)
+        if written.windows(2).any(|pair| pair[0].name.is_some() && pair[1].name.is_none())
+            && parameters(name).is_some()
         {
-            places.pop();
+            let message = "positional argument cannot follow named argument";
+            return Err(SqlError::new(sqlstate::SYNTAX_ERROR, message));
         }
-        let filled =
-            places.into_iter().zip(parameters).map(|(place, (_, absent))| place.or_else(|| value(*absent)));
-        filled.collect::<Option<_>>().ok_or_else(undefined)
+        let mut overloads = PARAMETERS.iter().filter(|(function, _)| *function == name);
+        overloads
+            .find_map(|(_, parameters)| in_declared_order(parameters, written, &args))
+            .ok_or_else(|| self.undefined_function(name, &types))
     }
+}
+
+/// Returns the arguments for one list of parameters, or `None` if they do not fit it.
+fn in_declared_order(
+    parameters: &[(&str, ArgumentDefault)],
+    written: &[Argument],
+    args: &[TypedExpr],
+) -> Option<Vec<TypedExpr>> {
+    let mut places: Vec<Option<TypedExpr>> = vec![None; parameters.len()];
+    for (n, (written, arg)) in written.iter().zip(args).enumerate() {
+        let place = match &written.name {
+            Some(name) => parameters.iter().position(|(parameter, _)| parameter == name)?,
+            None => n,
+        };
+        if places.get_mut(place)?.replace(arg.clone()).is_some() {
+            return None;
+        }
+    }
+    while matches!(places.last(), Some(None))
+        && matches!(parameters[places.len() - 1].1, ArgumentDefault::Optional)
+    {
+        places.pop();
+    }
+    places.into_iter().zip(parameters).map(|(place, (_, absent))| place.or_else(|| value(*absent))).collect()
 }

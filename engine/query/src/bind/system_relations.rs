@@ -3,7 +3,7 @@
 //! A statement sees those of the version that its session reports. A stored definition records that version, and so keeps its columns in
 //! every session. The built-in views are written for the latest version.
 
-use sextant_catalog::{FIRST_USER_OID, LocalName, ViewReference};
+use sextant_catalog::{Extension, FIRST_USER_OID, LocalName, ViewReference};
 use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::ast::FunctionCall;
@@ -42,13 +42,27 @@ impl Binder<'_> {
 
     /// Returns the system relation that a name refers to, if any.
     pub(super) fn system_relation(&self, name: LocalName<'_>) -> Option<&'static SystemRelation> {
-        let (schema, name) = (name.schema(), name.name());
-        if self.recorded_relation(schema, name).is_some() {
+        if self.recorded_relation(name.schema(), name.name()).is_some() {
             return None;
         }
+        let (schema, name) = (self.catalog_snapshot.system_relation_schema(name), name.name());
+        // The extension may have moved since the definition was stored.
+        let may_have_moved =
+            self.recorded_references().is_some() && Extension::providing_catalog_object(name).is_some();
+        let schema = schema.filter(|_| !may_have_moved);
         let Some(version) = self.catalog_version() else {
             return sextant_system_views::find_for_old_definition(schema, name);
         };
+        self.system_relation_of_version(version, schema, name)
+    }
+
+    /// Looks up a system relation, and lets a definition record the version.
+    fn system_relation_of_version(
+        &self,
+        version: PostgresVersion,
+        schema: Option<&str>,
+        name: &str,
+    ) -> Option<&'static SystemRelation> {
         let found = sextant_system_views::find_in(version, schema, name)?;
         if version > PostgresVersion::V15 {
             self.note(format!("{}{version}", ViewReference::CATALOG_VERSION), 0);
@@ -61,7 +75,7 @@ impl Binder<'_> {
         const NAME: &str = "pg_stat_statements";
         let ([shows_text], NAME) = (&call.args[..], call.name.name()) else { return Ok(None) };
         let version = self.catalog_version().unwrap_or_default();
-        let Some(relation) = sextant_system_views::find_in(version, None, NAME) else { return Ok(None) };
+        let Some(relation) = self.system_relation_of_version(version, None, NAME) else { return Ok(None) };
         self.ctx.note_writer_need(|| sextant_functions::placement::writer_need_of_relation(NAME));
         let shows_text = self.expr(&shows_text.value, &Scope::default())?;
         let shows_text = self.condition(shows_text, NAME)?;

@@ -46,7 +46,7 @@ impl Binder<'_> {
     }
 
     /// Returns the type of the values of a user-defined type, or of its array type if `name` has brackets.
-    fn value_type_as_named(&self, user: &TypeInfo, name: &TypeName) -> SqlResult<SqlType> {
+    pub(super) fn value_type_as_named(&self, user: &TypeInfo, name: &TypeName) -> SqlResult<SqlType> {
         match self.array_type_of(user).filter(|_| !name.array_bounds.is_empty()) {
             Some(array) => Ok(array),
             None => identifiers::apply_array_bounds(user.value_type(), name),

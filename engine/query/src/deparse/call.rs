@@ -174,10 +174,11 @@ impl Deparser<'_> {
     fn builtin_name(&self, name: &str, parameters: &[SqlType]) -> String {
         match sextant_functions::is_information_schema_function(name) {
             true => format!("information_schema.{name}"),
-            false => self
-                .cx
-                .name_resolver
-                .qualify_builtin(Extension::providing_function(name, parameters), &quote_if_needed(name)),
+            false => {
+                let extension = Extension::providing_function(name, parameters)
+                    .or_else(|| Extension::providing_catalog_object(name));
+                self.cx.name_resolver.qualify_builtin(extension, &quote_if_needed(name))
+            }
         }
     }
 

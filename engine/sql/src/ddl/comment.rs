@@ -205,8 +205,9 @@ impl Ddl<'_> {
         let info = self.find_type(domain)?;
         let info = info.ok_or_else(|| no_such_type(domain))?;
         let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
-        let check = checks.iter().find(|check| check.name == name);
-        check.map(|check| ObjectAddress::Constraint(check.oid)).ok_or_else(|| {
+        let check = checks.iter().find(|check| check.name == name).map(|check| check.oid);
+        let not_null = self.view().domain_not_null(&info).filter(|own| own.name == name);
+        check.or(not_null.map(|own| own.oid())).map(ObjectAddress::Constraint).ok_or_else(|| {
             let message = format!("constraint \"{name}\" for domain {} does not exist", info.name);
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })

@@ -141,6 +141,9 @@ fn tags_of(create: &CreateEventTrigger) -> SqlResult<Vec<String>> {
         }
         for value in values {
             let tag = value.to_uppercase();
+            if tag == "REINDEX" {
+                return Err(SqlError::unsupported("an event trigger for REINDEX"));
+            }
             if !is_known(&tag) {
                 let message = format!("filter value \"{value}\" not recognized for filter variable \"tag\"");
                 return Err(SqlError::syntax(message));

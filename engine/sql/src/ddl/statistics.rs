@@ -24,7 +24,16 @@ impl Ddl<'_> {
             return Err(SqlError::unsupported("only a single relation is allowed in CREATE STATISTICS"));
         };
         let table = self.lock(&relation.name, TableLock::ShareUpdateExclusive).await?;
-        let (namespace, name) = self.object_namespace(&create.name).await?;
+        let (namespace, name) = if create.name.parts.is_empty() {
+            self.require_create(table.namespace)?;
+            let names = create.columns.iter().map(|one| match &one.kind {
+                ExprKind::Column(names) => names.last().map_or("", String::as_str),
+                _ => "expr",
+            });
+            (table.namespace, self.default_statistics_name(&table, &names.collect::<Vec<_>>()))
+        } else {
+            self.object_namespace(&create.name).await?
+        };
         if self
             .view()
             .extended_statistics()
@@ -101,6 +110,14 @@ impl Ddl<'_> {
         self.db.catalog.put_object(self.txn, made.to_catalog_row()).await
     }
 
+    /// Returns an unused name in the table's schema for a statistics object on these columns.
+    fn default_statistics_name(&mut self, table: &TableInfo, columns: &[&str]) -> String {
+        let all = self.view().extended_statistics();
+        identifiers::default_name_candidates(&table.name, &columns.join("_"), "stat")
+            .find(|name| !all.iter().any(|one| one.namespace_oid == table.namespace && one.name == *name))
+            .unwrap_or_default()
+    }
+
     /// Creates a statistics object like `original` on a new table that has columns of the same names.
     pub(super) async fn copy_statistics(
         &mut self,
@@ -113,10 +130,7 @@ impl Ddl<'_> {
             names.iter().filter_map(|name| Some(table.column_position(name)? as i16 + 1)).collect();
         columns.sort_unstable();
         names.extend(original.expressions.iter().map(|_| "expr"));
-        let (all, namespace) = (self.view().extended_statistics(), table.namespace);
-        let name = identifiers::default_name_candidates(&table.name, &names.join("_"), "stat")
-            .find(|name| !all.iter().any(|one| one.namespace_oid == namespace && one.name == *name))
-            .unwrap_or_default();
+        let (namespace, name) = (table.namespace, self.default_statistics_name(table, &names));
         let renaming = Renaming::Table { from: &original.table.name, to: &table.name };
         let expressions =
             original.expressions.iter().map(|text| rename(text, renaming)).collect::<SqlResult<_>>()?;

@@ -10,7 +10,7 @@ use sextant_tables::table::RowId;
 use sextant_tables::txn::{Isolation, LockWait, RowLock, Snapshot, TableLock, TxnError};
 use sextant_values::{Datum, SqlResult, sqlstate};
 
-use super::errors::{not_there, refers_to_nothing, still_needed};
+use super::errors::{not_there, refers_to_nothing, restricted, still_needed};
 use super::periods;
 use super::rows::{first_referencing_row, indexed_parent_rows, parent_rows, same_key};
 use super::tables::{bind_link, lock_link, referenced_leaves, referencing_leaves};
@@ -233,7 +233,8 @@ pub(crate) async fn check_removed_key(
                 false => lock_referencing_row(&leaf, key, cx).await?,
             };
             if is_needed {
-                return Err(still_needed(&link, key, &cx.db.catalog.view(Some(cx.txn))));
+                let error = if action == ForeignAction::Restrict { restricted } else { still_needed };
+                return Err(error(&link, key, &cx.db.catalog.view(Some(cx.txn))));
             }
             // A replaced tree lacks the rows that have been updated since.
             if cx.db.catalog.has_rebuilt_index(cx.txn, &leaf.validity).await {

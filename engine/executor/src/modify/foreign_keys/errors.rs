@@ -2,7 +2,9 @@
 
 use sextant_catalog::{CatalogSnapshot, TableInfo};
 use sextant_query::bind::ForeignKeyLink;
-use sextant_values::{Datum, FormatContext, SqlError, sqlstate, to_text};
+use sextant_values::{Datum, FormatContext, PostgresVersion, SqlError, sqlstate, to_text};
+
+const RESTRICT_VIOLATION: &str = "23001";
 
 /// Formats a key as `(a, b)=(1, 2)`.
 fn shown(table: &TableInfo, columns: &[usize], key: &[Datum]) -> String {
@@ -45,6 +47,22 @@ pub(super) fn still_needed(link: &ForeignKeyLink, key: &[Datum], view: &CatalogS
     with_referenced_key(violation(link, name, message), link, &key)
 }
 
+/// Like [`still_needed`], for the action RESTRICT, which has an error of its own from version 18 on.
+pub(super) fn restricted(link: &ForeignKeyLink, key: &[Datum], view: &CatalogSnapshot) -> SqlError {
+    if !view.follows(PostgresVersion::V18) {
+        return still_needed(link, key, view);
+    }
+    let (parent, child) = (&link.referenced_table.name, &link.referencing_table.name);
+    let name = link.name_on_referenced_side(view);
+    let message = format!(
+        "update or delete on table \"{parent}\" violates RESTRICT setting of foreign key constraint \"{name}\" on table \"{child}\""
+    );
+    let key = shown(&link.referenced_table, &link.foreign_key.parent_columns, key);
+    of_constraint(SqlError::new(RESTRICT_VIOLATION, message), link, name)
+        .detail(format!("Key is referenced from table \"{child}\"."))
+        .row_detail(link.referenced_table.oid, format!("Key {key} is referenced from table \"{child}\"."))
+}
+
 pub(super) fn partition_still_needed(
     link: &ForeignKeyLink,
     key: &[Datum],
@@ -64,7 +82,11 @@ fn with_referenced_key(error: SqlError, link: &ForeignKeyLink, key: &str) -> Sql
 }
 
 fn violation(link: &ForeignKeyLink, constraint: String, message: String) -> SqlError {
-    SqlError::new(sqlstate::FOREIGN_KEY_VIOLATION, message)
+    of_constraint(SqlError::new(sqlstate::FOREIGN_KEY_VIOLATION, message), link, constraint)
+}
+
+fn of_constraint(error: SqlError, link: &ForeignKeyLink, constraint: String) -> SqlError {
+    error
         .schema(link.referencing_table.schema.clone())
         .table(link.referencing_table.name.clone())
         .constraint(constraint)

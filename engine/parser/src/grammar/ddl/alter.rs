@@ -177,7 +177,7 @@ impl Parser<'_> {
             ObjectKind::Extension => self.alter_extension(name.name().to_owned()),
             ObjectKind::Statistics => {
                 self.expect_all(&[K::Set, K::Statistics])?;
-                let target = self.small_integer()?;
+                let target = self.statistics_target()?;
                 Ok(Statement::AlterStatistics(Box::new(AlterStatistics {
                     if_exists: statistics_exist,
                     name,

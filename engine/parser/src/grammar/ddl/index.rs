@@ -1,7 +1,7 @@
 //! Parses CREATE INDEX and CREATE STATISTICS.
 
-use crate::ast::{CreateIndex, CreateStatistics, Statement};
-use crate::grammar::cursor::{Keyword as K, Parse, Parser};
+use crate::ast::{CreateIndex, CreateStatistics, ObjectName, Statement};
+use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
 impl Parser<'_> {
     /// Parses the rest of the statement after CREATE [UNIQUE] INDEX.
@@ -37,7 +37,11 @@ impl Parser<'_> {
     /// Parses the rest of the statement after CREATE STATISTICS.
     pub(crate) fn create_statistics(&mut self) -> Parse<Statement> {
         let if_not_exists = self.if_not_exists()?;
-        let name = self.object_name()?;
+        let is_unnamed = !if_not_exists && (self.is(K::On) || self.is_sign(Sign::LeftParen));
+        let name = match is_unnamed {
+            true => ObjectName { parts: Vec::new(), at: self.next_token_position() },
+            false => self.object_name()?,
+        };
         let kinds = self.optional_column_names()?;
         self.expect(K::On)?;
         let columns = self.comma_list(Self::index_value)?;

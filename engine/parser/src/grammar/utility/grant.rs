@@ -266,6 +266,10 @@ impl Parser<'_> {
         let option_for = !grant && self.grant_option_for()?;
         let privileges = self.privileges()?;
         self.expect(K::On)?;
+        if self.is(K::Large) {
+            let message = "default privileges on large objects are not supported";
+            return Err(self.unsupported(message, self.next_token_position()));
+        }
         let later = [K::Tables, K::Functions, K::Routines, K::Sequences, K::Types, K::Schemas];
         let on = GrantTarget::Later(self.plural(&later)?);
         let (roles, grant_option) = if grant {

@@ -121,8 +121,9 @@ impl Display for SequenceOption {
 
 impl Display for CreateStatistics {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let exists = when(self.if_not_exists, "IF NOT EXISTS ");
-        write!(f, "CREATE STATISTICS {exists}{}{} ON ", self.name, NamesClause(" ", &self.kinds))?;
+        let exists = when(self.if_not_exists, " IF NOT EXISTS");
+        let name = Some(&self.name).filter(|name| !name.parts.is_empty());
+        write!(f, "CREATE STATISTICS{exists}{}{} ON ", Clause(" ", &name), NamesClause(" ", &self.kinds))?;
         let columns: Vec<IndexValue<'_>> = self.columns.iter().map(IndexValue).collect();
         write!(f, "{} FROM {}", Joined(&columns, ", "), Joined(&self.from, ", "))
     }

@@ -266,8 +266,8 @@ impl Ddl<'_> {
 
     fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<ObjectAddress> {
         let local = self.ctx.local_name(name)?;
-        if sextant_system_views::find_in(self.ctx.reported_version(), local.schema(), local.name()).is_some()
-        {
+        let schema = self.view().system_relation_schema(local);
+        if sextant_system_views::find_in(self.ctx.reported_version(), schema, local.name()).is_some() {
             return Err(SqlError::unsupported("GRANT or REVOKE on system catalogs and views"));
         }
         let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;

@@ -61,7 +61,10 @@ fn table_values(name: &str) -> Option<Values> {
         "vacuum_index_cleanup" => Switch,
         "toast_tuple_target" => Integer(128, 8160),
         "parallel_workers" => Integer(0, 1024),
-        "log_autovacuum_min_duration" | "autovacuum_vacuum_insert_threshold" => Integer(-1, i32::MAX),
+        "log_autovacuum_min_duration"
+        | "autovacuum_vacuum_insert_threshold"
+        | "autovacuum_vacuum_max_threshold" => Integer(-1, i32::MAX),
+        "vacuum_max_eager_freeze_failure_rate" => Real(0.0, 1.0),
         "autovacuum_vacuum_threshold" | "autovacuum_analyze_threshold" => Integer(0, i32::MAX),
         "autovacuum_vacuum_cost_limit" => Integer(1, 10_000),
         "autovacuum_freeze_min_age" | "autovacuum_multixact_freeze_min_age" => Integer(0, 1_000_000_000),
