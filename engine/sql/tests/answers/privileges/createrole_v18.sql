@@ -117,9 +117,13 @@ select pg_has_role('outsider', 'team', 'member');
 
 -- A dump has one grant for each grantor.
 create role crew;
+--> CREATE ROLE
 
 grant crew to manager with admin option, inherit false, set false;
+--> GRANT ROLE
 
 grant crew to manager with inherit true granted by manager;
+--> GRANT ROLE
 
 select pg_has_role('manager', 'crew', 'set'), pg_has_role('manager', 'crew', 'usage'), pg_has_role('manager', 'crew', 'member with admin option');
+--> t|t|t
