@@ -20,6 +20,7 @@ mod prepared;
 mod relate;
 mod repair;
 mod segment;
+mod shared_edges;
 mod simplify;
 mod snapping;
 mod space;

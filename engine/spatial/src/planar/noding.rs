@@ -10,7 +10,11 @@ use super::segment::{Key, Meeting, crossing, key, side};
 use crate::{Coord, Error, Result};
 
 /// The greatest number of cuts. Edges can cross quadratically often.
-const CUTS_MAX: usize = 5_000_000;
+pub(super) const CUTS_MAX: usize = 5_000_000;
+
+pub(super) fn too_many_cuts() -> Error {
+    Error::limit(format!("the edges of these geometries cross more than {CUTS_MAX} times"))
+}
 
 /// Paths whose edges meet only in their ends, apart from the rounding of crossings.
 pub(super) struct Noded {
@@ -77,9 +81,7 @@ impl Noded {
             cuts.len() + uncut.len() > CUTS_MAX
         });
         if is_too_large {
-            return Err(Error::limit(format!(
-                "the edges of these geometries cross more than {CUTS_MAX} times"
-            )));
+            return Err(too_many_cuts());
         }
         cuts.sort_by_key(|cut| cut.0);
         let mut groups = cuts.chunk_by_mut(|a, b| a.0 == b.0).peekable();

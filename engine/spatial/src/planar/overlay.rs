@@ -10,7 +10,8 @@ use super::fill::{combine, combine_noded, dissolve};
 use super::noding::Crossings;
 use super::segment::{by_position, key};
 use super::snapping::Grid;
-use super::{Location, Parts, check_coordinates, common_srid, dimension, vertices, without_m};
+use super::validity::polygons_defect;
+use super::{Location, Parts, check_coordinates, common_srid, dimension, shared_edges, vertices, without_m};
 use crate::{Coord, Dimensions, Geometry, Kind, Result, Shape};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,19 +58,26 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
         }
         _ => return Ok(one.clone()),
     };
-    let ([mut first, mut second], dimensions) = (
+    let (mut shapes, dimensions) = (
         [parts_beside(one, other)?, parts_beside(other, one)?],
         Dimensions { has_z: one.dimensions.has_z || other.dimensions.has_z, has_m: false },
     );
     let are_apart = grid_size < 0.0
         && one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b));
-    // As in PostGIS, the parts of shapes that are apart are only put together.
-    let needs_merging = !are_apart || operation == Operation::Difference;
-    for (parts, input) in [(&mut first, one), (&mut second, other)] {
-        if needs_merging && input.shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
-            parts.polygons = dissolve(std::mem::take(&mut parts.polygons))?;
-        }
+    // As in PostGIS, the parts of shapes that are apart are only put together, if they make a valid multi-polygon.
+    let needs_merging = |input: &Geometry, parts: &Parts| {
+        input.shape.kind() == Kind::Collection
+            && parts.polygons.len() > 1
+            && (!are_apart
+                || operation == Operation::Difference
+                || polygons_defect(&parts.polygons, false).is_some())
+    };
+    let is_merged = [needs_merging(one, &shapes[0]), needs_merging(other, &shapes[1])];
+    shared_edges::cut(&mut shapes, is_merged)?;
+    for (parts, _) in shapes.iter_mut().zip(is_merged).filter(|(_, is_merged)| *is_merged) {
+        parts.polygons = dissolve(std::mem::take(&mut parts.polygons))?;
     }
+    let [mut first, second] = shapes;
     let empty_dimension = match operation {
         Operation::Intersection => own.min(theirs),
         Operation::Difference => own,

@@ -11,7 +11,7 @@ use super::fill::dissolve;
 use super::noding::{Crossings, UncutCrossing};
 use super::segment::{Key, key, side};
 use super::tree::Bounds;
-use super::{Location, Parts, Prepared, Rings};
+use super::{Location, Parts, Prepared, Rings, shared_edges};
 use crate::{Coord, Error, Kind, Result};
 
 /// Says which ends of lines belong to their boundary, by the number of ends in one point.
@@ -128,13 +128,25 @@ impl Overlap {
 }
 
 impl Operand {
-    fn new(prepared: &Prepared, rule: BoundaryRule) -> Result<Operand> {
-        let shape = &prepared.geometry().shape;
-        super::check_coordinates(shape)?;
-        let (mut parts, mut overlap) = (Parts::of(shape), None);
-        if shape.kind() == Kind::Collection && parts.polygons.len() > 1 {
-            let merged = dissolve(parts.polygons.clone())?;
-            overlap = Some(Overlap::new(&parts.polygons, &merged));
+    fn pair(prepared: [&Prepared; 2], rule: BoundaryRule) -> Result<[Operand; 2]> {
+        let shapes = prepared.map(|one| &one.geometry().shape);
+        shapes.into_iter().try_for_each(super::check_coordinates)?;
+        let mut parts = shapes.map(Parts::of);
+        let members = [0, 1].map(|at| {
+            let polygons = &parts[at].polygons;
+            (shapes[at].kind() == Kind::Collection && polygons.len() > 1).then(|| polygons.clone())
+        });
+        shared_edges::cut(&mut parts, members.each_ref().map(Option::is_some))?;
+        let ([first, second], [own, theirs]) = (parts, members);
+        Ok([Operand::new(first, own, rule)?, Operand::new(second, theirs, rule)?])
+    }
+
+    /// `members` are the polygons of a collection that has several, without any cuts.
+    fn new(mut parts: Parts, members: Option<Vec<Rings>>, rule: BoundaryRule) -> Result<Operand> {
+        let mut overlap = None;
+        if let Some(members) = members {
+            let merged = dissolve(parts.polygons)?;
+            overlap = Some(Overlap::new(&members, &merged));
             parts.polygons = merged;
         }
         let mut ends: HashMap<Key, usize> = HashMap::new();
@@ -197,7 +209,7 @@ fn place_of_point(prepared: &Prepared, operand: &Operand, at: Coord) -> Result<P
 }
 
 pub fn relate(one: &Prepared, other: &Prepared, rule: BoundaryRule) -> Result<Matrix> {
-    let operands = [Operand::new(one, rule)?, Operand::new(other, rule)?];
+    let operands = Operand::pair([one, other], rule)?;
     // What a crossing implies is known only if no other part of the same shape can cover it.
     let is_mixed = operands.iter().any(|one| !one.parts.lines.is_empty() && !one.parts.polygons.is_empty());
     let crossings = if is_mixed { Crossings::Cut } else { Crossings::List };

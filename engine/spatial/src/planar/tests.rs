@@ -121,3 +121,25 @@ fn a_grid_collapses_a_thin_polygon_to_a_line() {
     let thin = unary_union(&shape("POLYGON((0 0,5 0,5 0.1,0 0))"), 1.0).unwrap();
     assert_eq!(thin, shape("LINESTRING(0 0,5 0)"));
 }
+
+/// Floats cannot express the points where the square crosses this triangle.
+const MEMBER: &str = "POLYGON((-1.3 0.26,-1.1 2.65,1.7 0.77,-1.3 0.26))";
+
+#[test]
+fn a_collection_covers_a_member_that_another_member_crosses() {
+    let collection = format!("GEOMETRYCOLLECTION({MEMBER},{SQUARE})");
+    assert_eq!(matrix(&collection, MEMBER), "212F11FF2");
+    assert_eq!(matrix(MEMBER, &collection), "2FF11F212");
+    assert_eq!(matrix(&collection, "LINESTRING(1.7 0.77,-1.3 0.26)"), "102101FF2");
+    let rest = overlay(&shape(MEMBER), &shape(&collection), Operation::Difference, -1.0).unwrap();
+    assert_eq!(rest, shape("POLYGON EMPTY"));
+}
+
+#[test]
+fn a_union_with_a_distant_shape_merges_the_overlapping_members_of_a_collection() {
+    let collection = shape(&format!("GEOMETRYCOLLECTION({SQUARE},POLYGON((1 1,3 1,3 3,1 3,1 1)))"));
+    let distant = shape("POLYGON((8 8,9 8,9 9,8 9,8 8))");
+    for operation in [Operation::Union, Operation::SymmetricDifference] {
+        assert_eq!(area(&overlay(&collection, &distant, operation, -1.0).unwrap().shape), 8.0);
+    }
+}
