@@ -280,7 +280,7 @@ RULES = [
     ),
     Rule(
         r"_?st_3d(distance|dwithin|intersects)",
-        "PostGIS misses a vertex that is as near to an edge as Sextant says",
+        "PostGIS misses two edges that are as near as Sextant says",
         Case.is_confirmed_in_space,
     ),
     Rule(
@@ -311,6 +311,7 @@ RULES = [
         "two places on the line are equally near",
         lambda case: case.both_answer() and case.is_true(f"abs({GAP.format(case.ours)} - {GAP.format(case.theirs)}) < 1e-9", *case.shapes),
     ),
+    Rule(r"st_interpolatepoint", "two places on the line are equally near", Case.is_measure_of_nearest_place),
     Rule(
         r"st_linesubstring",
         "PostGIS's sum of lengths misses the end of a multiline",

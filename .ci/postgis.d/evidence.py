@@ -24,10 +24,29 @@ def plain(shape: Shape) -> Shape:
     return shape.without_empty_members().flat()
 
 
-def distance_to_edge(at: Vertex, edge: tuple[Vertex, Vertex]) -> float:
-    start, end = edge
+def between(edge: tuple[Vertex, Vertex], share: float) -> Vertex:
+    return tuple(a + (b - a) * share for a, b in zip(*edge))
+
+
+def nearest_on_edge(at: Vertex, edge: tuple[Vertex, Vertex]) -> Vertex:
+    """Returns the nearest place in as many dimensions as `at` has, with all coordinates of the edge."""
+    start, end = (vertex[: len(at)] for vertex in edge)
     along = sum((p - a) * (b - a) for p, a, b in zip(at, start, end)) / (math.dist(start, end) ** 2 or 1)
-    return math.dist(at, [a + (b - a) * min(max(along, 0), 1) for a, b in zip(start, end)])
+    return between(edge, min(max(along, 0), 1))
+
+
+def distance_to_edge(at: Vertex, edge: tuple[Vertex, Vertex]) -> float:
+    return math.dist(at, nearest_on_edge(at, edge))
+
+
+def distance_of_edges(one: tuple[Vertex, Vertex], other: tuple[Vertex, Vertex]) -> float:
+    """Searches along the first edge, where the distance to the second is convex."""
+    low, high = 0.0, 1.0
+    for _ in range(90):
+        left, right = (2 * low + high) / 3, (low + 2 * high) / 3
+        is_left_nearer = distance_to_edge(between(one, left), other) < distance_to_edge(between(one, right), other)
+        low, high = (low, right) if is_left_nearer else (left, high)
+    return distance_to_edge(between(one, low), other)
 
 
 @dataclass(kw_only=True)
@@ -142,16 +161,22 @@ class Case(Difference):
         if not isinstance(self.ours, str) or any(shape.is_empty() for shape in self.shapes):
             return False
         width = 3 if all("Z" in shape.extra for shape in self.shapes) else 2
-        least = min(
-            distance_to_edge(at[:width], (start[:width], end[:width]))
-            for one, other in (self.shapes, self.shapes[::-1])
-            for at in one.vertices()
-            for chain in other.all_chains()
-            for start, end in pairwise((chain[0], *chain))
+        ones, others = (
+            [(start[:width], end[:width]) for chain in shape.all_chains() for start, end in pairwise((chain[0], *chain))]
+            for shape in self.shapes
         )
+        least = min(distance_of_edges(one, other) for one in ones for other in others)
         if self.function == "3ddistance":
             return is_close(float(self.ours), least) and (self.theirs is None or least < float(str(self.theirs)))
         return self.ours == "true" and least <= (float(str(self.row[2])) if self.row[2:] else 0) + 1e-12
+
+    def is_measure_of_nearest_place(self) -> bool:
+        if not isinstance(self.ours, str) or any(shape.is_empty() for shape in self.shapes):
+            return False
+        at = next(iter(self.shapes[1].vertices()))[:2]
+        places = [nearest_on_edge(at, edge) for chain in self.shapes[0].all_chains() for edge in pairwise(chain)]
+        least = min(math.dist(at, place[:2]) for place in places)
+        return any(is_close(math.dist(at, place[:2]), least) and is_close(float(self.ours), place[-1]) for place in places)
 
     def with_merged_polygons(self, shape: Shape) -> Shape:
         polygons = replace(shape, kind=COLLECTION, chains=(), members=tuple(part for part in shape.parts() if part.kind == POLYGON))
