@@ -156,7 +156,7 @@ pub(crate) fn begins_block(request: &[u8], state: &SessionState) -> bool {
     kinds(request, state).contains(&Kind::Begin)
 }
 
-/// Hashes a text without its numbers, quoted strings and comments, so that the refusal of one INSERT stands for the next.
+/// Hashes a text without its numbers, quoted strings, comments and spaces, so that the refusal of one INSERT stands for the next.
 fn hash_without_literals(mut text: &[u8], hasher: &mut SipHasher13) {
     let is_of_name = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
     let after = |text: &[u8], start: usize, end: &[u8]| {
@@ -170,6 +170,7 @@ fn hash_without_literals(mut text: &[u8], hasher: &mut SipHasher13) {
             [b'\'', ..] => (after(text, 1, b"'"), false),
             [b'/', b'*', ..] => (after(text, 2, b"*/"), false),
             [b'-', b'-', ..] => (after(text, 2, b"\n"), false),
+            [b'\0' | b' ' | b'\n', ..] => (1, false),
             _ => (text.iter().take_while(|byte| is_of_name(byte)).count().max(1), !first.is_ascii_digit()),
         };
         if is_hashed {
@@ -327,7 +328,7 @@ mod tests {
         let mut refusals = Refusals::default();
         refusals.insert(of("insert into t1 values (1, 'a')"));
         assert!(refusals.contains(of("insert into t1 values (23, 'it''s')")));
-        assert!(refusals.contains(of("insert into t1 values (1, 'a')/*trace=ab0, isn't*/-- cd1")));
+        assert!(refusals.contains(of("insert into t1 values (1, 'a') /*trace=ab0, isn't*/ -- cd1")));
         assert!(!refusals.contains(of("insert into t2 values (1, 'a')")));
         (0..2 * GENERATION_TICKS).for_each(|_| refusals.age());
         assert!(!refusals.contains(of("insert into t1 values (1, 'a')")));
