@@ -100,6 +100,12 @@ async fn encrypted_sessions_outlive_failovers_with_their_identities() {
             let pid = writer.and_then(|writer| writer.pid).expect("a process");
             signal(pid, libc::SIGKILL);
             wait_gone(pid);
+            // A request that the router forwards before it has noticed the death is rolled back.
+            for session in &mut sessions {
+                if let Err(error) = session.query("select 1").await {
+                    assert!(error.has_code("40001"), "{error}");
+                }
+            }
         }
         for (session, user) in sessions.iter_mut().zip(&users) {
             assert_eq!(
