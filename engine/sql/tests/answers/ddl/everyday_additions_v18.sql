@@ -28,6 +28,9 @@ select case when metres <> 0 then per_metre end from boats order by metres;
 select sum(per_metre) filter (where metres <> 0) from boats;
 --> 2
 
+update boats set metres = 1 where metres = 0;
+--> UPDATE 1
+
 create statistics on metres, tons from boats;
 --> CREATE STATISTICS
 
@@ -60,7 +63,7 @@ create function fleet(first int) returns text language plpgsql as $$ declare len
 --> CREATE FUNCTION
 
 select fleet(7);
---> {0,2} {(1)} {7}
+--> {1,2} {(1)} {7}
 
 alter domain berth drop not null;
 --> ALTER DOMAIN
