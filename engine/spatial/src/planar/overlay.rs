@@ -62,17 +62,13 @@ pub fn overlay(one: &Geometry, other: &Geometry, operation: Operation, grid_size
         [parts_beside(one, other)?, parts_beside(other, one)?],
         Dimensions { has_z: one.dimensions.has_z || other.dimensions.has_z, has_m: false },
     );
+    let may_overlap = [(one, &shapes[0]), (other, &shapes[1])]
+        .map(|(input, parts)| input.shape.kind() == Kind::Collection && parts.polygons.len() > 1);
+    // As in PostGIS, the parts of shapes that are apart are only put together, unless the polygons of one overlap.
     let are_apart = grid_size < 0.0
-        && one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b));
-    // As in PostGIS, the parts of shapes that are apart are only put together, if they make a valid multi-polygon.
-    let needs_merging = |input: &Geometry, parts: &Parts| {
-        input.shape.kind() == Kind::Collection
-            && parts.polygons.len() > 1
-            && (!are_apart
-                || operation == Operation::Difference
-                || polygons_defect(&parts.polygons, false).is_some())
-    };
-    let is_merged = [needs_merging(one, &shapes[0]), needs_merging(other, &shapes[1])];
+        && one.shape.envelope().zip(other.shape.envelope()).is_some_and(|(a, b)| !a.intersects_2d(b))
+        && (0..2).all(|at| !may_overlap[at] || polygons_defect(&shapes[at].polygons, false).is_none());
+    let is_merged = may_overlap.map(|may| may && (!are_apart || operation == Operation::Difference));
     shared_edges::cut(&mut shapes, is_merged)?;
     for (parts, _) in shapes.iter_mut().zip(is_merged).filter(|(_, is_merged)| *is_merged) {
         parts.polygons = dissolve(std::mem::take(&mut parts.polygons))?;
