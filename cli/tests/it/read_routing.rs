@@ -87,6 +87,7 @@ async fn the_bound_statement_decides_where_it_runs() {
         text(&client, "select count(*) || ' ' || (select last_value from log_n_seq) from log").await,
         "6 7"
     );
+    assert_eq!(text(&client, "select (max(age(xmin)) < 1000)::text from log").await, "true");
     run(&client, "begin read only").await;
     assert_eq!(text(&client, "insert into log default values").await, "25006");
 }

@@ -3,6 +3,7 @@
 //! Invariant: a volatile function that is not listed here always needs the writer.
 
 use sextant_session::WriterNeed;
+use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
 
 /// The volatile functions that give an equally good result on every engine. A trailing `*` stands for any text.
@@ -25,11 +26,13 @@ fn lists(patterns: &str, name: &str) -> bool {
 }
 
 #[must_use]
-pub fn writer_need_of_function(name: &str, volatility: Volatility) -> WriterNeed {
+pub fn writer_need_of_function(name: &str, args: &[SqlType], volatility: Volatility) -> WriterNeed {
     match volatility {
         Volatility::Immutable => WriterNeed::None,
         // A session that holds a lock is pinned to the writer.
         _ if name == "pg_advisory_unlock_all" => WriterNeed::None,
+        // A replica knows only an upper bound of the next transaction ID.
+        _ if name == "age" && args == [SqlType::XID] => WriterNeed::Always,
         _ if lists(ADVISORY_LOCKS, name) => WriterNeed::AdvisoryLock,
         _ if lists(UNLESS_DECLARED, name) => WriterNeed::UnlessDeclared,
         Volatility::Stable if !lists(ALWAYS, name) => WriterNeed::None,

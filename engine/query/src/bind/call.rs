@@ -228,7 +228,8 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         let ResolvedBuiltin { function, mut types, result } = call;
         self.use_builtin(function.name, function.args);
-        self.ctx.note_writer_need(|| writer_need_of_function(function.name, function.volatility));
+        self.ctx
+            .note_writer_need(|| writer_need_of_function(function.name, function.args, function.volatility));
         if function.name == "jsonb_populate_record_valid"
             && self.check_input_fields(TypedExpr::new(Expr::Column(0), types[0]))?.expr != Expr::Column(0)
         {

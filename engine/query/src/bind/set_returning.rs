@@ -323,7 +323,11 @@ impl Binder<'_> {
         > = found;
         self.use_builtin(function.name, function.args);
         self.ctx.note_writer_need(|| {
-            sextant_functions::placement::writer_need_of_function(function.name, function.volatility)
+            sextant_functions::placement::writer_need_of_function(
+                function.name,
+                function.args,
+                function.volatility,
+            )
         });
         let collated = self.common_collation(&args)?;
         let result = collated.apply_to(result);
