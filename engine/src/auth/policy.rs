@@ -102,7 +102,7 @@ fn check_files(rule: &Rule, folder: &Path, files: &AuthFilePaths) -> Result<(), 
 /// is a path.
 ///
 /// # Errors
-/// Why an engine could not use the file, or would admit nobody with it.
+/// Returns the reason if an engine could not load the file, or if the file lacks the named map.
 pub fn check_file_of_option((option, value): (&str, &str), path: &Path) -> Result<(), String> {
     match option {
         "map" => match NameMaps::parse(&read(path)?).map_err(|mistake| mistake.to_string())?.has(value) {
