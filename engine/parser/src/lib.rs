@@ -16,6 +16,7 @@ mod deprecated;
 mod error;
 mod grammar;
 mod lexer;
+mod masking_rule;
 pub mod plpgsql;
 mod render;
 mod walk;
@@ -29,6 +30,7 @@ use lexer::keywords::Keyword;
 pub use lexer::stream::{SqlToken, TokenClass, has_token, tokens};
 pub use lexer::text::{double_backslashes, identifiers, identifiers_in, mark_escape_strings};
 pub use lexer::truncate_identifier;
+pub use masking_rule::MaskingRule;
 pub use render::{Piece, Pieces, quote_identifier, quote_literal};
 pub use walk::{Clause, Node, Walk, walk_expression, walk_query, walk_statement};
 

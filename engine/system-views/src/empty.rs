@@ -23,12 +23,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     (2995, "pg_largeobject_metadata", "oid oid, lomowner oid, lomacl _aclitem"),
     (3576, "pg_transform", "oid oid, trftype oid, trflang oid, trffromsql regproc, trftosql regproc"),
     (3592, "pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
-    (3596, "pg_seclabel", "objoid oid, classoid oid, objsubid int4, provider text, label text"),
-    (
-        12_099,
-        "pg_seclabels",
-        "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text",
-    ),
     (
         12_275,
         "pg_stat_user_functions",

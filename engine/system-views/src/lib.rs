@@ -76,6 +76,7 @@ mod purge_holders;
 mod relations;
 mod replication;
 mod roles;
+mod security_labels;
 mod sources;
 mod statistics;
 mod subscriptions;
@@ -136,6 +137,7 @@ fn definitions() -> impl Iterator<Item = Definition> {
     let defined = [
         relations::ALL,
         descriptions::ALL,
+        security_labels::ALL,
         dependencies::ALL,
         ownership::ALL,
         types::ALL,

@@ -24,7 +24,8 @@ pub struct ExtensionScript {
     dumped: &'static [(&'static str, &'static str)],
 }
 
-static SCRIPTS: [ExtensionScript; 5] = [
+static SCRIPTS: [ExtensionScript; 6] = [
+    ExtensionScript { extension: "anon", sql: include_str!("anon.sql"), has_own_schema: true, dumped: &[] },
     ExtensionScript {
         extension: "postgis",
         sql: include_str!("postgis.sql"),
@@ -75,7 +76,7 @@ impl Extension {
 
     /// Whether a role that is not a superuser may install the extension.
     pub fn is_trusted(&self) -> bool {
-        !matches!(self.name, "pg_stat_statements" | "postgis" | "postgres_fdw")
+        !matches!(self.name, "anon" | "pg_stat_statements" | "postgis" | "postgres_fdw")
     }
 
     /// Whether ALTER EXTENSION can move the extension to another schema.

@@ -61,6 +61,8 @@ pub(crate) const NOT_NULL: u32 = 17;
 const VIRTUAL: u32 = 18;
 /// A flag under the OID of a CHECK constraint or foreign key: it is NOT ENFORCED.
 const NOT_ENFORCED: u32 = 19;
+/// On a column: its security label, which is a masking rule.
+const SECURITY_LABEL: u32 = 20;
 
 impl CatalogSnapshot {
     /// Returns a property of the column with the attribute number `column`, or of the whole relation for 0.
@@ -83,6 +85,23 @@ impl CatalogSnapshot {
     /// Whether a CHECK constraint or foreign key is enforced. One that is not enforced is never valid.
     pub fn is_enforced(&self, constraint: u32) -> bool {
         self.numbered_property((constraint, 0), NOT_ENFORCED).is_none()
+    }
+
+    /// Returns the security label of the zero-based column `n`.
+    pub fn security_label(&self, table: u32, n: usize) -> Option<&str> {
+        self.numbered_property((table, n + 1), SECURITY_LABEL)
+    }
+
+    /// Iterates over all security labels, each with its table and its zero-based column.
+    pub fn security_labels(&self) -> impl Iterator<Item = (&TableInfo, usize, &str)> {
+        let labels = self
+            .object_rows_from(&PROPERTIES, &[])
+            .filter(|row| matches!(row.get("propkind"), Datum::Int2(kind) if *kind as u32 == SECURITY_LABEL));
+        labels.filter_map(|row| {
+            let Datum::Int2(number) = row.get("propattnum") else { return None };
+            let n = usize::try_from(number - 1).ok()?;
+            Some((&**self.table(row.oid("proprelid"))?, n, row.get("propvalue").as_str()?))
+        })
     }
 
     /// Returns the entries of a property that is a list.
@@ -123,6 +142,19 @@ impl Catalog {
     /// Marks the zero-based column `n`, which is or will be generated, as VIRTUAL.
     pub async fn mark_virtual_column(&self, txn: &mut Transaction, table: u32, n: usize) -> SqlResult<()> {
         self.set_numbered_property(txn, (table, n + 1), VIRTUAL, "v").await
+    }
+
+    /// Sets or removes the security label of the zero-based column `n`.
+    pub async fn set_security_label(
+        &self,
+        txn: &mut Transaction,
+        (table, n): (u32, usize),
+        label: Option<&str>,
+    ) -> SqlResult<()> {
+        if label.is_some() {
+            self.require_later_versions_format("have security labels").await?;
+        }
+        self.set_numbered_property(txn, (table, n + 1), SECURITY_LABEL, label.unwrap_or_default()).await
     }
 
     /// Records whether a CHECK constraint or foreign key is enforced.

@@ -93,6 +93,7 @@ mod known_result;
 mod late;
 mod local_names;
 mod locking;
+mod masking_rule;
 mod merge;
 mod named;
 mod notation;

@@ -203,6 +203,7 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
         Statement::DropDatabase(_) => Kind::DropDatabase,
         Statement::AlterDatabase(_) => Kind::Ddl,
         Statement::CreateTableAs(_) | Statement::RefreshMaterializedView(_) => Kind::Ddl,
+        Statement::SecurityLabel(_) => Kind::Ddl,
         Statement::Comment(_) | Statement::AlterCompositeType(_) | Statement::Drop(_) => Kind::Ddl,
         Statement::Discard(DiscardTarget::Temporary) => Kind::Ddl,
         Statement::Rename(rename) if is_known(rename.of) => Kind::Ddl,

@@ -117,6 +117,10 @@ impl Ddl<'_> {
                 let on = Box::pin(self.commented_object(comment)).await?;
                 describe_commented(on, comment.kind, &self.view())
             }
+            Statement::SecurityLabel(label) => {
+                let (table, n) = Box::pin(self.labelled_column(label)).await?;
+                describe_commented(ObjectAddress::Relation(table, n as i32 + 1), label.kind, &self.view())
+            }
             Statement::Grant(grant) => Some(without_address(granted_kind(grant).sql_keywords())),
             Statement::AlterDefaultPrivileges(alter) => {
                 Some(without_address(match granted_kind(&alter.grant) {

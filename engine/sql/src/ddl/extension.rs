@@ -144,6 +144,9 @@ impl Ddl<'_> {
         if extension.name == "postgis" {
             self.db.catalog.require_later_versions_format("have the extension postgis").await?;
         }
+        if extension.name == "anon" {
+            self.db.catalog.require_later_versions_format("have the extension anon").await?;
+        }
         if extension.name == "bloom" {
             self.db.catalog.require_two_phase_format("have the extension bloom").await?;
         }

@@ -17,7 +17,7 @@
 //! | `extension`, `extension_script`, `statistics`, `large_object` | extensions, their scripts, extended statistics, large objects |
 //! | `package` | extensions that are installed from control and script files |
 //! | `foreign` | foreign-data wrappers, servers, user mappings, foreign tables |
-//! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
+//! | `object`, `rename`, `comment`, `security_label` | RENAME, SET SCHEMA, COMMENT, SECURITY LABEL |
 //! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
 //! | `catalog_update` | the updates of system catalogs that stand for DDL |
 //! | `redefine` | edits to the text of all stored definitions |
@@ -57,6 +57,7 @@ mod rename;
 mod routine;
 mod rule;
 mod schema;
+mod security_label;
 mod sequence;
 mod statistics;
 mod steps;
@@ -338,6 +339,9 @@ impl Ddl<'_> {
             }
             Statement::Drop(drop) => using_reserve(self.drop(drop)).await,
             Statement::Comment(comment) => self.comment(comment).await.map(|()| "COMMENT"),
+            Statement::SecurityLabel(label) => {
+                Box::pin(self.security_label(label)).await.map(|()| "SECURITY LABEL")
+            }
             Statement::AlterCompositeType(alter) => self.alter_composite(alter).await.map(|()| "ALTER TYPE"),
             Statement::Grant(grant) => self.grant(grant).await,
             Statement::AlterDefaultPrivileges(alter) => {

@@ -104,6 +104,7 @@ impl Ddl<'_> {
                         catalog.set_acl(self.txn, column, None).await?;
                     }
                     self.drop_column_comment(oid, n).await?;
+                    catalog.set_security_label(self.txn, (oid, n), None).await?;
                 } else if let Some((info, field)) = view.type_info(oid).zip(planned.column_at(oid, n)) {
                     let change =
                         AttributeChange::Drop { if_exists: true, name: field.name.clone(), cascade: true };

@@ -99,7 +99,7 @@ impl Ddl<'_> {
         self.rename_in_attached_expressions(table.oid, renaming).await
     }
 
-    /// Applies a rename to the expressions of a table's statistics objects and row filters.
+    /// Applies a rename to the expressions of a table's statistics objects, row filters and masking rules.
     async fn rename_in_attached_expressions(&mut self, table: u32, what: Renaming<'_>) -> SqlResult<()> {
         for mut one in
             self.view().extended_statistics_on(table).into_iter().filter(|one| !one.expressions.is_empty())
@@ -117,7 +117,7 @@ impl Ddl<'_> {
             listed.filter = listed.filter.map(|text| rename(&text, what)).transpose()?;
             self.db.catalog.put_object(self.txn, listed.to_catalog_row()).await?;
         }
-        Ok(())
+        self.rename_in_masking_rules(table, what).await
     }
 
     pub(super) async fn rename_sequence(&mut self, name: &ObjectName, to: &str) -> SqlResult<()> {

@@ -58,6 +58,7 @@ mod prng;
 mod purge;
 mod queries;
 mod searches;
+mod security_labels;
 mod serializable;
 mod spatial;
 mod spill;

@@ -3,6 +3,7 @@
 //!
 //! Invariant: the OIDs of an extension's members follow from their positions in its lists, and are stored. Only append to these lists.
 
+mod anon;
 mod boolean_query;
 mod btree_gist;
 mod cube;
@@ -30,6 +31,7 @@ use crate::{Datum, ExtensionType, SqlResult, SqlType};
 
 /// The registered extensions.
 pub const ALL: &[&ExtensionDefinition] = &[
+    &anon::EXTENSION,
     &btree_gist::EXTENSION,
     &cube::EXTENSION,
     &earthdistance::EXTENSION,
