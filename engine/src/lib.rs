@@ -42,6 +42,7 @@ mod unix_socket;
 mod volume_watch;
 pub mod wire;
 
+pub use auth::job_gate::JobGate;
 pub use config::EngineConfig;
 pub use run::{EngineError, EngineOptions, run, run_with_create_policy, run_with_options};
 pub use session::{check_session_default, conf_line};

@@ -97,6 +97,8 @@ pub struct EngineOptions {
     pub postgres_version: Option<sextant_values::PostgresVersion>,
     /// The user name maps, in the format of pg_ident.conf. The default is the file of that name beside `hba_file`.
     pub ident_file: Option<PathBuf>,
+    /// The gate of a volume that belongs to a job.
+    pub job_gate: Option<Arc<crate::JobGate>>,
 }
 
 impl EngineOptions {

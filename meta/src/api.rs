@@ -451,13 +451,15 @@ pub enum Request {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum LaterRequest {
     Registry(crate::registry::RegistryRequest),
+    /// Applies the change, or without one, reads the records.
+    BranchJobs(Option<crate::branch_jobs::JobChange>),
 }
 
 impl LaterRequest {
     /// Returns the feature level that a member needs to parse this request.
     pub(crate) fn required_level(&self) -> FeatureLevel {
         match self {
-            LaterRequest::Registry(_) => FeatureLevel::REGISTRIES,
+            LaterRequest::Registry(_) | LaterRequest::BranchJobs(_) => FeatureLevel::REGISTRIES,
         }
     }
 }
@@ -554,6 +556,7 @@ impl Request {
 /// A successful reply from the metadata service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
+#[expect(clippy::large_enum_variant, reason = "the large variant was released without a box")]
 pub enum Reply {
     /// The reply to [`Request::Cluster`].
     Cluster(ClusterView),
@@ -646,6 +649,8 @@ pub enum Reply {
     Clock(crate::clock::ClockReading),
     /// The reply to [`crate::MetaClient::processes`].
     Processes(Vec<crate::registry::ProcessStatus>),
+    /// The reply to [`crate::MetaClient::branch_jobs`].
+    BranchJobs(crate::branch_jobs::JobRecords),
 }
 
 /// A snapshot of one member's state machine at some position in the Raft log.

@@ -19,6 +19,7 @@
 //! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
 //! | [`mod@region`] | a volume's cross-region replication state |
 //! | [`mod@managed`] | the endpoints, expiry times and protection of volumes |
+//! | [`branch_jobs`] | the jobs that fill masked and schema-only branches |
 //! | [`mod@registry`] | the routers, engines and controllers that should run |
 //! | [`mod@clock`] | the time on which the members agree |
 //! | [`mod@backup`] | the backup of the metadata that storage nodes store |
@@ -41,6 +42,7 @@
 
 pub mod api;
 pub mod backup;
+pub mod branch_jobs;
 pub mod client;
 pub mod clock;
 mod config;

@@ -16,6 +16,7 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod audit;
+mod branch_jobs;
 mod branches;
 mod command;
 mod decommission;
@@ -116,7 +117,7 @@ pub struct MetaState {
     /// The volumes that another region should follow, because one has done so.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub followed: BTreeSet<VolumeId>,
-    /// The hosts of storage nodes, what the rebalancer must remember, and the registry of processes.
+    /// The hosts of storage nodes, what the rebalancer must remember, the registry of processes, and the jobs of branches.
     #[serde(default, skip_serializing_if = "SpreadState::is_empty")]
     pub spread: SpreadState,
 }

@@ -1,13 +1,15 @@
 //! `sextant engine`: SQL over a volume.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::Args;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 use serde::Deserialize;
 use sextant_engine::audit::classes::AuditClasses;
 use sextant_engine::auth::rules::Network;
-use sextant_engine::{EngineConfig, EngineOptions};
+use sextant_engine::{EngineConfig, EngineOptions, JobGate};
+use sextant_meta::MetaClient;
 use sextant_node::{open_files, shutdown};
 use sextant_redo::{AzId, SegmentLayout};
 
@@ -361,6 +363,10 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
             return Ok(());
         }
         further.must_exist = true;
+        further.job_gate =
+            JobGate::of_volume(MetaClient::new(config.meta.clone()), &config.volume).await?.map(Arc::new);
+        // The configured password may be that of the parent, which the job keeps out of the branch.
+        config.superuser_password.take_if(|_| further.job_gate.is_some());
     }
     super::huge_pages::disable_if_wasteful(processors(), config.cache_bytes as u64);
     let used = [

@@ -114,16 +114,21 @@ impl Connection {
 
     /// Runs a command that starts to send data, which [`Connection::copy_data`] returns.
     pub async fn start_copy(&mut self, command: &str) -> ClientResult<()> {
+        self.start_transfer(command, b"HW").await
+    }
+
+    /// Runs a command whose first response must have one of the types in `expected`.
+    pub(crate) async fn start_transfer(&mut self, command: &str, expected: &[u8]) -> ClientResult<()> {
         frontend::query(command, &mut self.output)?;
         self.flush().await?;
         match self.receive().await? {
-            (b'H' | b'W', _) => Ok(()),
+            (tag, _) if expected.contains(&tag) => Ok(()),
             (b'E', body) => {
                 // After a fatal error, no ReadyForQuery follows.
                 let _ = self.read_results().await;
                 Err(ClientError::from_response(&body))
             }
-            _ => Err(ClientError::protocol("a command did not start to send data")),
+            _ => Err(ClientError::protocol("a command did not start to transfer data")),
         }
     }
 

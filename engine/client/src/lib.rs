@@ -5,7 +5,7 @@
 //! | `options` | connection strings and URLs, as libpq reads them |
 //! | `connect`, `tls`, `login` | chooses a host, encrypts the connection and authenticates |
 //! | `files` | the certificate, key and password files, within a size limit |
-//! | `connection` | queries and COPY TO |
+//! | `connection`, `copy_in` | queries, COPY TO and COPY FROM |
 //! | `statements` | statements that can be cancelled |
 //! | `publisher` | the tables and slots of a publisher |
 //! | `stream` | the replication stream and its feedback |
@@ -15,6 +15,7 @@
 
 mod connect;
 mod connection;
+mod copy_in;
 mod cursor;
 mod error;
 mod files;

@@ -16,6 +16,7 @@ use sextant_values::{SqlError, SqlResult, now_micros};
 use subtle::ConstantTimeEq;
 
 use super::grant::{Granted, Grantor, has_other_access_mode};
+use super::job_gate::JobGate;
 use super::proof::{Exchange, Proof, Secret};
 use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
 use super::scram::Mechanism;
@@ -43,6 +44,8 @@ pub(crate) struct LoginRequest<'a> {
     pub(crate) volume: &'a str,
     /// The checker of the grant that a trusted router offers.
     pub(crate) grantor: Option<Grantor>,
+    /// The volume's gate, while it is closed.
+    pub(crate) gate: Option<&'a JobGate>,
 }
 
 /// A successfully authenticated client.
@@ -230,8 +233,20 @@ impl Authenticator {
         claim: LoginRequest<'_>,
         database: &Database,
     ) -> Result<Authenticated, Stop> {
-        let login = sextant_sql::lookup_login(database, claim.user, claim.database)?;
         let address = claim.peer.ip().to_canonical();
+        if let Some(gate) = claim.gate {
+            let login =
+                gate.login(claim.user, database).map_err(|error| Stop::Wire(Failure::Fatal(error)))?;
+            let client_key = self.check_password(wire, Exchange::Scram, &login, address, self.secret).await?;
+            return Ok(Authenticated {
+                login,
+                client_key,
+                is_resumed: false,
+                identity: None,
+                has_own_identity: false,
+            });
+        }
+        let login = sextant_sql::lookup_login(database, claim.user, claim.database)?;
         let policy = self.policy.read().clone();
         // Without configured authentication, any client may connect under any user name.
         let is_open = policy.is_none() && !needs_passwords(database);

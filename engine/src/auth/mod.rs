@@ -12,6 +12,7 @@
 //! | `proof` | what each authentication method asks of a client |
 //! | `os_user` | the users behind the clients of the Unix-domain socket |
 //! | `grant` | lets a router continue a session without its password |
+//! | `job_gate` | admits only the job that fills a new branch |
 //! | `key_handoff` | encrypts a grant's key or a SCRAM client key for a router |
 //! | [`scram`] | the server side of SCRAM-SHA-256 |
 //! | [`tls`] | certificates and channel binding |
@@ -23,6 +24,7 @@
 
 mod bearer;
 pub(crate) mod grant;
+pub(crate) mod job_gate;
 mod key_cache;
 pub(crate) mod key_handoff;
 mod ldap;

@@ -25,6 +25,7 @@ use super::startup::{Opening, Parameters};
 use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
 use crate::auth::grant::{Grantor, LoginFacts, encode_identity};
+use crate::auth::job_gate::{JobGate, database_of_job};
 use crate::auth::{Authenticated, LoginRequest, key_handoff};
 use crate::session::{
     Failure, Flow, Refusal, Session, TerminationReason, accounted, codes, log_refusal, printable_ascii,
@@ -153,7 +154,7 @@ async fn log_in(
     ProxiedClient { client: peer, encrypted }: ProxiedClient,
     server: &Server,
     parameters: &Parameters,
-    grantor: Option<Grantor>,
+    (grantor, gate): (Option<Grantor>, Option<&JobGate>),
 ) -> Option<(Wire, Authenticated)> {
     let grantor = grantor.filter(|_| parameters.setting(RESUME).is_some());
     let volume = server.volume.get().map_or("", String::as_str);
@@ -164,6 +165,7 @@ async fn log_in(
         encrypted,
         volume,
         grantor,
+        gate,
     };
     // A router asks for this if it has shown the client another certificate than the engine's.
     if encrypted && parameters.setting(NO_BINDING_PARAMETER).is_some() {
@@ -194,8 +196,14 @@ async fn log_in(
     None
 }
 
-async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Parameters) {
+async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, mut parameters: Parameters) {
     let Arrival { from, here, through_proxy, router } = came;
+    let gate = match server.options.job_gate.as_deref() {
+        Some(gate) if Box::pin(gate.is_closed()).await => Some(gate),
+        _ => None,
+    };
+    // A router must neither share a job's session with another client, nor continue it without the password.
+    let through_proxy = through_proxy && gate.is_none();
     // If the proxy only relays an encrypted connection, the client itself would receive the router's secrets.
     let is_from_router = through_proxy && from.encrypted == wire.is_encrypted() && !parameters.is_replication;
     let wants_outcomes = parameters.setting(OUTCOMES).is_some();
@@ -205,8 +213,14 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
             .map(|secret| Grantor::new(&secret, router, &parameters.database)),
         None => None,
     };
-    let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters, grantor).await else { return };
+    let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters, (grantor, gate)).await else {
+        return;
+    };
     let Authenticated { login, client_key, is_resumed, identity, has_own_identity } = admitted;
+    if gate.is_some() {
+        parameters.user.clone_from(&login.name);
+        parameters.database = database_of_job(&parameters.database, &server.database);
+    }
     let peer = from.client;
     let client = Client {
         user: parameters.user.clone(),

@@ -165,6 +165,10 @@ impl Current {
             EntryPayload::Normal(Proposal::Registry(change)) => {
                 CommandResult(self.state.change_registry(id.index, change))
             }
+            // So is this, because a command that finishes or drops the volume follows.
+            EntryPayload::Normal(Proposal::BranchJob(change)) => {
+                CommandResult(self.state.change_job(id.index, change))
+            }
             EntryPayload::Normal(Proposal::Command(command)) => {
                 let is_bookkeeping = self.state.is_bookkeeping(command);
                 let result = self.state.apply_without_volume_info(id.index, command);

@@ -8,12 +8,14 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use sextant_redo::FeatureLevel;
 
+use crate::branch_jobs::JobChange;
 use crate::registry::RegistryChange;
 use crate::state::Command;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) enum Proposal {
     Registry(RegistryChange),
+    BranchJob(JobChange),
     #[serde(untagged)]
     Command(Command),
 }
@@ -22,7 +24,7 @@ impl Proposal {
     /// Returns the feature level that a build needs to apply this entry.
     pub(super) fn required_level(&self) -> FeatureLevel {
         match self {
-            Proposal::Registry(_) => FeatureLevel::REGISTRIES,
+            Proposal::Registry(_) | Proposal::BranchJob(_) => FeatureLevel::REGISTRIES,
             Proposal::Command(command) => command.required_level(),
         }
     }
@@ -39,9 +41,10 @@ impl<'de> Deserialize<'de> for Proposal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Proposal, D::Error> {
         let value = Value::deserialize(deserializer)?;
         let only = value.as_object().filter(|variants| variants.len() == 1);
-        match only.and_then(|variant| variant.get("Registry")) {
-            Some(change) => RegistryChange::deserialize(change).map(Proposal::Registry),
-            None => Command::deserialize(&value).map(Proposal::Command),
+        match only.and_then(|variant| variant.iter().next()).map(|(name, change)| (name.as_str(), change)) {
+            Some(("Registry", change)) => RegistryChange::deserialize(change).map(Proposal::Registry),
+            Some(("BranchJob", change)) => JobChange::deserialize(change).map(Proposal::BranchJob),
+            _ => Command::deserialize(&value).map(Proposal::Command),
         }
         .map_err(D::Error::custom)
     }
@@ -51,6 +54,7 @@ impl Display for Proposal {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             Proposal::Registry(_) => f.write_str("registry"),
+            Proposal::BranchJob(_) => f.write_str("branch job"),
             Proposal::Command(command) => command.fmt(f),
         }
     }
@@ -62,7 +66,11 @@ mod tests {
 
     #[test]
     fn both_kinds_keep_their_encoding_and_an_unknown_one_is_named() {
-        for text in [r#"{"Registry":{"Miss":{"id":7}}}"#, r#"{"RemoveMember":{"id":18446744073709551615}}"#] {
+        for text in [
+            r#"{"Registry":{"Miss":{"id":7}}}"#,
+            r#"{"BranchJob":{"Abandon":{"job":1,"beats":2}}}"#,
+            r#"{"RemoveMember":{"id":18446744073709551615}}"#,
+        ] {
             let proposal: Proposal = serde_json::from_str(text).unwrap();
             assert_eq!(serde_json::to_string(&proposal).unwrap(), text);
         }

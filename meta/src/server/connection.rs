@@ -215,6 +215,7 @@ async fn client(member: &Member, caller: Caller, payload: &[u8]) -> Vec<u8> {
                 Ok(request) => member.handle_request(request, caller).await,
                 Err(error) => match serde_json::from_slice(payload) {
                     Ok(LaterRequest::Registry(request)) => member.registry_request(request, caller).await,
+                    Ok(LaterRequest::BranchJobs(change)) => member.branch_jobs(change).await,
                     Err(_) => Err(MetaError::refused(format!("not a request: {error}"))),
                 },
             }

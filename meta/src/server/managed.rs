@@ -8,11 +8,12 @@ use tokio::time::sleep;
 
 use super::Member;
 use super::audit::AdminAction;
-use crate::Result;
 use crate::api::Reply;
+use crate::branch_jobs::JobChange;
 use crate::managed::{ControllerInfo, ManagedReply, Phase, VolumeChange, is_endpoint_engine};
-use crate::raft::Group;
+use crate::raft::{Group, Proposal};
 use crate::state::Command;
+use crate::{MetaError, Result};
 
 /// A long poll ends at the next tick of this interval.
 const HANG: Duration = Duration::from_secs(1);
@@ -49,6 +50,22 @@ impl Member {
                 () = sleep(left) => {}
             }
         }
+    }
+
+    /// Applies a change to [the jobs of branches](crate::branch_jobs), or without one, returns their records.
+    pub(super) async fn branch_jobs(&self, change: Option<JobChange>) -> Result<Reply> {
+        let group = self.group()?;
+        self.require_leader(&group.leadership())?;
+        if let Some(objection) = group.objection() {
+            return Err(MetaError::unavailable(objection));
+        }
+        let Some(change) = change else {
+            group.read_barrier().await?;
+            return Ok(Reply::BranchJobs(self.store.read(|state| state.job_records().clone())));
+        };
+        group.propose(Proposal::BranchJob(change)).await?;
+        self.managed_changed.notify_waiters();
+        Ok(Reply::Done)
     }
 
     /// Starts a stopped endpoint. Routers repeat this request while a client waits, so it is logged only if it changes something.

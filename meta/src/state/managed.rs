@@ -31,6 +31,7 @@ impl MetaState {
                 Some(record) => self.managed.by_name.insert(name.to_owned(), record),
                 None => self.managed.by_name.remove(name),
             };
+            self.settle_job(name);
         }
         self.managed.version = index;
         self.members_level = self.members_level.max(FeatureLevel::ENDPOINTS);
@@ -122,7 +123,9 @@ impl MetaState {
         for child in self.managed.by_name.values_mut() {
             child.parent.take_if(|parent| *parent == name);
         }
-        if self.managed.by_name.remove(&name).is_some_and(|record| record.phase == Phase::Deleting) {
+        let record = self.managed.by_name.remove(&name);
+        self.settle_job(&name);
+        if record.is_some_and(|record| record.phase == Phase::Deleting) {
             self.managed.deleted.insert(id, DeletedVolume { name, origin });
         }
         self.managed.version = index;

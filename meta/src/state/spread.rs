@@ -1,5 +1,5 @@
 //! What the spreading of copies must remember: the hosts of nodes, the rebalancer's moves, and the placements
-//! that an operator has chosen. It also holds the [registry of processes](crate::registry), because
+//! that an operator has chosen. It also holds the [registry of processes](crate::registry) and [jobs](crate::branch_jobs), because
 //! [`MetaState`] was released as an exhaustive struct, and this is its part that can grow.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,6 +9,7 @@ use sextant_redo::{AzId, FeatureLevel, MembershipEpoch, NodeId, PgId, VolumeId};
 
 use super::nodes::check_name;
 use super::{Applied, MetaState, PgRecord};
+use crate::branch_jobs::JobRecords;
 use crate::registry::{Registry, RegistryChange};
 use crate::{Replacement, Result};
 
@@ -23,6 +24,8 @@ pub struct SpreadState {
     pins: BTreeSet<(VolumeId, PgId, NodeId)>,
     #[serde(default, skip_serializing_if = "Registry::is_empty")]
     processes: Registry,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) jobs: JobRecords,
 }
 
 impl SpreadState {

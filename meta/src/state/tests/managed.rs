@@ -3,6 +3,7 @@
 use sextant_redo::SegmentLayout;
 
 use super::*;
+use crate::branch_jobs::{Job, JobChange, Recipe};
 use crate::managed::{Endpoint, EndpointSettings, ManagedVolume, Phase, VolumeChange};
 
 struct Log {
@@ -117,4 +118,32 @@ fn only_the_meant_unprotected_volume_is_deleted() {
     assert_eq!(log.state.managed.deleted.keys().collect::<Vec<_>>(), [&id]);
     log.change(VolumeChange::Forget(id)).expect("forgotten");
     assert!(log.state.managed.deleted.is_empty());
+}
+
+#[test]
+fn a_job_ends_when_its_branch_is_finished_or_is_abandoned_without_a_heartbeat() {
+    let begin = |record: u64| JobChange::Begin {
+        name: "child".to_owned(),
+        record,
+        job: Job::new(7, "verifier".to_owned()),
+        recipe: Some(Recipe::default()),
+    };
+    for is_finished in [false, true] {
+        let mut log = Log::new();
+        assert!(log.state.change_job(100, &begin(2)).is_err(), "the name belongs to another record");
+        let beat = JobChange::Beat { job: 7, progress: "copying".to_owned() };
+        for change in [begin(1), beat, begin(1), JobChange::Abandon { job: 7, beats: 0 }] {
+            log.state.change_job(100, &change).expect("applied");
+        }
+        assert_eq!(log.state.managed.by_name["child"].phase, Phase::Creating);
+        if is_finished {
+            log.change(VolumeChange::Finish { id: 1 }).expect("finished");
+        }
+        log.state.change_job(101, &JobChange::Abandon { job: 7, beats: 1 }).expect("applied");
+        let state =
+            (log.state.managed.by_name["child"].phase, log.state.job_records()["child"].job.is_some());
+        assert_eq!(state, if is_finished { (Phase::Ready, false) } else { (Phase::Deleting, true) });
+        log.drop_volume("child").expect("dropped");
+        assert!(log.state.job_records().is_empty());
+    }
 }
