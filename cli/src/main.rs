@@ -142,6 +142,9 @@ enum Verb {
     /// Create, list, reset and delete branches: copies of a volume that have their own URL
     #[command(subcommand)]
     Branch(managed::BranchVerb),
+    /// Run the SQL of a job that a branch command or a controller has started
+    #[command(hide = true)]
+    BranchJob,
     /// List and change endpoints, which start a volume's engines on demand
     #[command(subcommand)]
     Endpoint(managed::EndpointVerb),
@@ -218,6 +221,7 @@ enum SegmentVerb {
 
 fn main() -> ExitCode {
     sextant_meta::set_runbooks(include_str!("../../docs/operations.md"));
+    sextant_control::managed::run_jobs_in_own_program();
     let program = Cli::command();
     let given =
         program.clone().get_matches_from(serve::postgres_flags::translate(&program, std::env::args_os()));
@@ -241,7 +245,7 @@ fn main() -> ExitCode {
         _ => None,
     });
     // These commands print only their result, which scripts read.
-    let quiet = matches!(cli.verb, Verb::Branch(_)).then(|| "warn".to_owned());
+    let quiet = matches!(cli.verb, Verb::Branch(_) | Verb::BranchJob).then(|| "warn".to_owned());
     let logs = logs::Logs { log: logs.log.or(quiet), ..logs };
     logs.start();
     if let Err(error) = certificate_warning::read_from_environment() {
@@ -299,7 +303,10 @@ fn main() -> ExitCode {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(audit::run(audit))))
         }
         Verb::Branch(verb) => {
-            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(managed::branch(verb))))
+            on(Builder::new_current_thread(), |runtime| runtime.block_on(managed::branch(verb)))
+        }
+        Verb::BranchJob => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(managed::worker::run())))
         }
         Verb::Endpoint(verb) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(managed::endpoint(verb))))

@@ -3,14 +3,14 @@
 use std::fmt::{self, Display, Formatter};
 
 use serde::Serialize;
-use sextant_control::managed::BranchInfo;
+use sextant_control::managed::BranchDetails;
 
 use crate::table::{Table, bytes, or_dash};
 
 /// All volumes, each followed by its branches.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-pub(super) struct BranchList(pub(super) Vec<BranchInfo>);
+pub(super) struct BranchList(pub(super) Vec<BranchDetails>);
 
 /// Formats a duration in the largest unit of which it has at least two.
 fn duration(seconds: u64) -> String {
@@ -22,13 +22,19 @@ fn duration(seconds: u64) -> String {
 impl Display for BranchList {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let mut table = Table::new(["NAME", "PARENT", "AGE", "OWN SIZE", "STATE", "EXPIRES (UTC)"]);
-        for one in &self.0 {
+        for BranchDetails { info: one, masked, progress, .. } in &self.0 {
+            let state = [
+                Some(one.state),
+                masked.then_some("masked"),
+                one.protected.then_some("protected"),
+                progress.as_deref(),
+            ];
             table.row([
                 format!("{}{}", "  ".repeat(one.depth), one.name),
                 or_dash(one.parent.as_ref()),
                 or_dash(one.age_s.map(duration)),
                 or_dash(one.own_bytes.map(bytes)),
-                format!("{}{}", one.state, if one.protected { ", protected" } else { "" }),
+                state.into_iter().flatten().collect::<Vec<_>>().join(", "),
                 or_dash(one.expires.as_ref()),
             ]);
         }
@@ -39,11 +45,13 @@ impl Display for BranchList {
 /// The volumes that have an endpoint.
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
-pub(super) struct EndpointList(Vec<BranchInfo>);
+pub(super) struct EndpointList(Vec<BranchDetails>);
 
 impl BranchList {
     pub(super) fn endpoints(self, only: Option<&str>) -> EndpointList {
-        let is_shown = |one: &BranchInfo| one.endpoint.is_some() && only.is_none_or(|only| only == one.name);
+        let is_shown = |one: &BranchDetails| {
+            one.info.endpoint.is_some() && only.is_none_or(|only| only == one.info.name)
+        };
         EndpointList(self.0.into_iter().filter(is_shown).collect())
     }
 }
@@ -55,7 +63,7 @@ impl Display for EndpointList {
         };
         let processors = |millicores: u32| (f64::from(millicores) / 1000.0).to_string();
         let mut table = Table::new(["VOLUME", "STATE", "CACHE", "PROCESSORS", "REPLICAS", "IDLE TIME"]);
-        for (one, settings) in self.0.iter().filter_map(|one| Some((one, one.endpoint?))) {
+        for (one, settings) in self.0.iter().filter_map(|one| Some((&one.info, one.info.endpoint?))) {
             table.row([
                 one.name.clone(),
                 one.state.to_owned(),

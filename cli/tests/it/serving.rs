@@ -176,7 +176,8 @@ async fn a_first_start_that_fails_or_is_killed_is_repeated_from_nothing() {
     let (is_intact, printed) = server.sextant(&["check"]);
     assert!(is_intact, "{printed}");
     let mut copy = tool_command(program());
-    copy.args(["branch", "create", "bare", "--schema-only", "--data"]).arg(server.path("data"));
+    copy.args(["branch", "create", "bare", "--schema-only", "--keep-passwords", "--data"])
+        .arg(server.path("data"));
     let (status, printed) = output(copy.env("PGPASSWORD", PASSWORD.1));
     assert!(status.success(), "{printed}");
     let branch = server.by_tcp("o'app", PASSWORD.1, "o'app--bare").await.expect("logged in");

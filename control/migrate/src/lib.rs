@@ -1,5 +1,5 @@
 //! Moves a database from PostgreSQL to Sextant, or back, with logical replication. Each step returns a report
-//! and prints nothing.
+//! and prints nothing. The jobs of branches are here too, because they also dump, copy and compare as a client.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -20,19 +20,25 @@
 //! | `jobs` | moves the jobs of pg_cron |
 //! | `verify` | compares both databases at one position of the source's log |
 //! | `cutover` | moves the writes, or cancels the migration |
+//! | `branch_job` | the requests that `sextant-control` makes for branches |
+//! | `mask` | fills a masked or schema-only branch |
+//! | `diff` | compares the schemas of two branches |
 //!
-//! Invariants: all state is in the two databases, so every command can be interrupted and run again. At most one of the two databases
+//! Invariants of a migration: all state is in the two databases, so every command can be interrupted and run again. At most one of the two databases
 //! accepts writes by default.
 
+mod branch_job;
 mod carry;
 mod catalog;
 mod check;
 mod checksum;
 mod cutover;
+mod diff;
 mod error;
 mod jobs;
 mod journal;
 mod locks;
+mod mask;
 mod migration;
 mod options;
 mod postgis;
@@ -46,11 +52,14 @@ mod subscription;
 mod time_limit;
 mod verify;
 
+pub use branch_job::run_branch_job;
 pub use catalog::Difference;
 pub use check::{CheckReport, Finding};
 pub use checksum::Contents;
 pub use cutover::{Cancelled, CutoverReport, Detached, Interrupt};
+pub use diff::{AttributeChange, Change, SchemaDiff};
 pub use error::MigrateError;
+pub use mask::{ColumnFate, CopyReport};
 use migration::Migration;
 pub use migration::Step;
 pub use options::{CutoverOptions, DetachOptions, Progress, StartOptions, Urls};

@@ -70,6 +70,18 @@ impl Server {
         server.has_own_schema().await.map(|_| server)
     }
 
+    /// Opens a connection to a database of the same server, with further settings for the session.
+    pub(crate) async fn with_settings(&self, database: &str, settings: &[(&str, &str)]) -> Result<Server> {
+        let mut options = self.options.clone();
+        options.set("dbname", database);
+        for (name, value) in settings {
+            let value = value.replace('\\', "\\\\").replace(' ', "\\ ");
+            options
+                .set("options", &format!("{} -c{name}={value}", options.get("options").unwrap_or_default()));
+        }
+        Server::connect(self.side, options, ConnectionMode::Sql).await
+    }
+
     /// Opens another connection to the same database.
     pub(crate) async fn again(&self, mode: ConnectionMode) -> Result<Server> {
         let server = Server::connect(self.side, self.options.clone(), mode).await?;
@@ -78,9 +90,7 @@ impl Server {
 
     /// Opens a connection to another database of the same server.
     pub(crate) async fn other_database(&self, name: &str) -> Result<Server> {
-        let mut options = self.options.clone();
-        options.set("dbname", name);
-        Server::connect(self.side, options, ConnectionMode::Sql).await
+        self.with_settings(name, &[]).await
     }
 
     async fn connect(side: &'static str, options: ConnectionOptions, mode: ConnectionMode) -> Result<Server> {
@@ -194,6 +204,23 @@ impl Server {
             .chars()
             .take(NAME_CHARS_MAX)
             .collect()
+    }
+
+    /// Returns the names of the databases that accept connections.
+    pub(crate) async fn databases(&mut self) -> Result<Vec<String>> {
+        self.column(
+            "SELECT datname FROM pg_database WHERE datallowconn AND datname <> 'template0' ORDER BY 1",
+        )
+        .await
+    }
+
+    /// Rolls back the prepared transactions of a database in a hidden clone. Nobody would ever release their locks.
+    pub(crate) async fn roll_back_prepared(&mut self) -> Result<()> {
+        for id in self.column("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()").await?
+        {
+            self.query(&format!("ROLLBACK PREPARED {}", quote_literal(&id))).await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn is_sextant(&mut self) -> Result<bool> {

@@ -28,7 +28,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use super::access;
 use super::recovery_requests::{Restore, Rewind};
 use crate::branch::BranchError;
-use crate::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
+use crate::managed::{CopyOptions, DEFAULT_ENDPOINT, DiffOptions, ManageError, Manager, NewBranch, Source};
 use crate::moment::{self, parse_duration_or_never};
 
 /// The number of operations that run at the same time. Further requests are refused.
@@ -72,6 +72,7 @@ pub(super) fn routes(manager: Manager, token: Option<String>) -> (Routes<()>, im
         .delete("/branches/{name}", delete)
         .get("/branches/{name}/limits", TokenHolders, limits)
         .patch("/branches/{name}/limits", change_limits)
+        .post("/branches/{name}/diff", diff)
         .post("/branches/{name}/reset", reset)
         .post("/branches/{name}/restore", restore)
         .post("/branches/{name}/rewind", rewind)
@@ -226,6 +227,18 @@ struct Creation {
     #[serde(default)]
     schema_only: bool,
     #[serde(default)]
+    keep_passwords: bool,
+    #[serde(default)]
+    keep_user_mappings: bool,
+    #[serde(default)]
+    masked: bool,
+    #[serde(default)]
+    keep_unlabelled: bool,
+    key: Option<String>,
+    jobs: Option<u16>,
+    #[serde(default)]
+    dry_run: bool,
+    #[serde(default)]
     endpoint: Map<String, Value>,
 }
 
@@ -244,6 +257,16 @@ struct Update {
 #[serde(deny_unknown_fields)]
 struct Reset {
     at: Option<String>,
+    key: Option<String>,
+    jobs: Option<u16>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Diff {
+    base: Option<String>,
+    at: Option<String>,
+    database: Option<String>,
 }
 
 /// Null removes a limit.
@@ -257,29 +280,58 @@ struct LimitsUpdate {
 }
 
 async fn list(client: Admitted) -> Response {
-    client.run(StatusCode::OK, async |manager: &Manager| manager.list().await).await
+    client.run(StatusCode::OK, async |manager: &Manager| manager.list_with_details().await).await
 }
 
 async fn describe(client: Admitted, Path(name): Path<String>) -> Response {
-    client.run(StatusCode::OK, async move |manager: &Manager| manager.describe(&name).await).await
+    client
+        .run(StatusCode::OK, async move |manager: &Manager| manager.describe_with_details(&name).await)
+        .await
 }
 
 async fn create(client: Admitted, body: Bytes) -> Response {
+    let asked = parse::<Creation>(&body);
+    let status =
+        if asked.as_ref().is_ok_and(|asked| asked.dry_run) { StatusCode::OK } else { StatusCode::CREATED };
     let operation = async move |manager: &Manager| {
-        let asked: Creation = parse(&body)?;
+        let asked = asked?;
         let at = time(asked.at.as_deref())?;
+        let options = CopyOptions {
+            is_masked: asked.masked,
+            keeps_unlabelled: asked.keep_unlabelled,
+            key: asked.key,
+            jobs: asked.jobs,
+            keeps_passwords: asked.keep_passwords,
+            keeps_user_mappings: asked.keep_user_mappings,
+            ..CopyOptions::default()
+        };
+        let invalid = |why: &str| Err(ManageError::Invalid(why.to_owned()));
         let source = match asked.from.unwrap_or_else(|| Some("main".to_owned())) {
-            Some(parent) if asked.schema_only => Source::Schema { parent, at },
+            _ if asked.masked && asked.schema_only => {
+                return invalid("a branch cannot be both masked and schema_only");
+            }
+            Some(parent) if asked.dry_run => return manager.plan_masking(&parent, at, &options).await,
+            Some(parent) if asked.schema_only || asked.masked => Source::Schema { parent, at },
             Some(parent) => Source::Data { parent, at },
-            None if at.is_none() && !asked.schema_only => Source::Empty,
-            None => return Err(ManageError::Invalid("at and schema_only need a parent in from".to_owned())),
+            None if at.is_none() && !asked.schema_only && !asked.dry_run => Source::Empty,
+            None => return invalid("at, schema_only and dry_run need a parent in from"),
         };
         let (expires_s, endpoint) =
             (seconds(asked.expires.as_deref())?, patched(DEFAULT_ENDPOINT, asked.endpoint)?);
-        manager.create(&NewBranch { name: asked.name.clone(), source, expires_s, endpoint }).await?;
-        manager.describe(&asked.name).await
+        let new = NewBranch { name: asked.name, source, expires_s, endpoint };
+        manager.describe_created(&new.name, manager.create_with_options(&new, &options).await?).await
     };
-    client.run(StatusCode::CREATED, operation).await
+    client.run(status, operation).await
+}
+
+async fn diff(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| {
+        let Diff { base, at, database } = parse(&body)?;
+        manager
+            .diff(&name, &DiffOptions { base, at: time(at.as_deref())?, database, ..DiffOptions::default() })
+            .await
+    };
+    client.run(StatusCode::OK, operation).await
 }
 
 async fn update(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
@@ -301,7 +353,7 @@ async fn update(client: Admitted, Path(name): Path<String>, body: Bytes) -> Resp
         {
             manager.change(&name, change).await?;
         }
-        manager.describe(&name).await
+        manager.describe_with_details(&name).await
     };
     client.run(StatusCode::OK, operation).await
 }
@@ -334,8 +386,11 @@ async fn delete(client: Admitted, Path(name): Path<String>) -> Response {
 
 async fn reset(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
     let operation = async move |manager: &Manager| {
-        manager.reset(&name, time(parse::<Reset>(&body)?.at.as_deref())?).await?;
-        manager.describe(&name).await
+        let Reset { at, key, jobs } = parse(&body)?;
+        let options = CopyOptions { key, jobs, ..CopyOptions::default() };
+        manager
+            .describe_created(&name, manager.reset_with_options(&name, time(at.as_deref())?, &options).await?)
+            .await
     };
     client.run(StatusCode::OK, operation).await
 }
@@ -353,7 +408,7 @@ async fn rewind(client: Admitted, Path(name): Path<String>, body: Bytes) -> Resp
 async fn stop(client: Admitted, Path(name): Path<String>) -> Response {
     let operation = async move |manager: &Manager| {
         manager.stop(&name).await?;
-        manager.describe(&name).await
+        manager.describe_with_details(&name).await
     };
     client.run(StatusCode::OK, operation).await
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use sextant_history::references::{Deleter, Registry, RemovalError};
 use sextant_history::retention::ArchivedVolume;
 use sextant_history::timeline;
+use sextant_meta::branch_jobs::{JobChange, JobRecords};
 use sextant_meta::managed::{DeletedVolume, ManagedVolume, ManagedVolumes, Phase, VolumeChange};
 use sextant_meta::{ClusterView, MetaError};
 use sextant_node::tick;
@@ -19,7 +20,7 @@ use tokio::time::Instant;
 use super::{Desired, FailureLog};
 use crate::archive_space::SpaceError;
 use crate::branch::{ArchiveLocation, BranchError};
-use crate::managed::Manager;
+use crate::managed::{JOB_SILENCE, Manager};
 use crate::segment_states::fetch_segment_states;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -33,9 +34,13 @@ const RECHECK: Duration = Duration::from_secs(60);
 /// For each deleted volume that no storage node has, the time of the next attempt to remove its archive.
 type Schedule = BTreeMap<VolumeId, Instant>;
 
+/// For each job, its number of heartbeats, and since when this controller has seen that number without interruption.
+type Heartbeats = BTreeMap<u64, (u64, Instant)>;
+
 /// Never returns.
 pub(super) async fn run(manager: &Manager, desired: Desired) {
     let (mut schedule, mut failures) = (Schedule::new(), [FailureLog::default(), FailureLog::default()]);
+    let mut heartbeats = Heartbeats::new();
     loop {
         tick::next(INTERVAL).await;
         let (volumes, mut outcome) = (desired.borrow().clone(), Ok(()));
@@ -45,14 +50,50 @@ pub(super) async fn run(manager: &Manager, desired: Desired) {
         if volumes.by_name.values().any(may_expire) {
             outcome = manager.client.expiry_time_ms().await.map(|agreed| now_ms = agreed);
         }
+        let jobs = abandon_silent_jobs(manager, &volumes, &mut heartbeats).await;
         for (name, record) in &volumes.by_name {
-            outcome = outcome.and(delete_if_due(manager, name, record, now_ms).await);
+            // A job may take any time for as long as it is alive.
+            let may_have_job = jobs.as_ref().map_or(true, |jobs| jobs.contains_key(name));
+            if record.phase != Phase::Creating || !may_have_job {
+                outcome = outcome.and(delete_if_due(manager, name, record, now_ms).await);
+            }
         }
+        let outcome = outcome.and(jobs.map(drop));
         failures[0].record(outcome.map_err(|error| error.to_string()), "delete a branch");
         let removed = remove_archives(manager, &volumes, &mut schedule).await;
         failures[1]
             .record(removed.map_err(|error| error.to_string()), "remove the archive of a deleted branch");
     }
+}
+
+/// Deletes the volumes of the jobs whose heartbeat has stopped. Returns the records of jobs, if any volume is being created.
+async fn abandon_silent_jobs(
+    manager: &Manager,
+    volumes: &ManagedVolumes,
+    heartbeats: &mut Heartbeats,
+) -> Result<JobRecords, MetaError> {
+    let before = std::mem::take(heartbeats);
+    if volumes.by_name.values().all(|record| record.phase != Phase::Creating) {
+        return Ok(JobRecords::new());
+    }
+    let asked = Instant::now();
+    let records = manager.client.branch_jobs().await?;
+    // A job cannot reach an unavailable metadata group either.
+    let was_available = asked.elapsed() < JOB_SILENCE / 3;
+    let jobs: BTreeMap<u64, u64> =
+        records.values().filter_map(|record| record.job.as_ref()).map(|job| (job.id, job.beats)).collect();
+    for (job, beats) in jobs {
+        let since = before
+            .get(&job)
+            .filter(|(seen, _)| *seen == beats && was_available)
+            .map_or_else(Instant::now, |(_, since)| *since);
+        heartbeats.insert(job, (beats, since));
+        if since.elapsed() >= JOB_SILENCE {
+            tracing::warn!(target: "sextant::controller", job, "a job has no heartbeat; deleting its unfinished volumes");
+            manager.client.change_branch_job(JobChange::Abandon { job, beats }).await?;
+        }
+    }
+    Ok(records)
 }
 
 async fn delete_if_due(

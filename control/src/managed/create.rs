@@ -3,15 +3,17 @@
 use std::time::Duration;
 
 use sextant_history::archive::LocalFuture;
-use sextant_meta::limits::VolumeLimits;
+use sextant_meta::branch_jobs::{JobChange, Recipe};
 use sextant_meta::managed::{ControllerInfo, Endpoint, EndpointSettings, ManagedVolume, Phase, VolumeChange};
 use sextant_meta::{MetaError, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Geometry, SegmentLayout};
 
 use tokio::time::{Instant, sleep};
 
-use super::{ManageError, Manager, POLL_INTERVAL, new_record, schema, url};
-use crate::branch::{BranchError, replace, source};
+use super::copy::{CopyOptions, Created, Filled};
+use super::job::Job;
+use super::{ManageError, Manager, POLL_INTERVAL, RESET_SUFFIX, new_record, url, version};
+use crate::branch::{BranchError, replace};
 use crate::moment::{self, Moment};
 use crate::region::drop_keeping_archive;
 
@@ -29,7 +31,7 @@ pub enum Source {
         parent: String,
         at: Option<Moment>,
     },
-    /// The roles and the schema of a volume.
+    /// The roles and the schema of a volume, and what [`CopyOptions`] add.
     Schema {
         parent: String,
         at: Option<Moment>,
@@ -70,63 +72,104 @@ impl Manager {
         new: &'a NewBranch,
         version: Option<u32>,
     ) -> LocalFuture<'a, Result<String, ManageError>> {
-        Box::pin(async move {
-            check_name(&new.name)?;
-            let controller = self.controller().await?;
-            let id = self.build(new, &controller).await?;
+        Box::pin(async move { Ok(self.create_any(new, version, &CopyOptions::default()).await?.url) })
+    }
+
+    /// Like [`Manager::create`], with the options of a masked or schema-only branch.
+    pub fn create_with_options<'a>(
+        &'a self,
+        new: &'a NewBranch,
+        options: &'a CopyOptions,
+    ) -> LocalFuture<'a, Result<Created, ManageError>> {
+        Box::pin(self.create_any(new, None, options))
+    }
+
+    async fn create_any(
+        &self,
+        new: &NewBranch,
+        version: Option<u32>,
+        options: &CopyOptions,
+    ) -> Result<Created, ManageError> {
+        check_name(&new.name)?;
+        let recipe = options.recipe(matches!(new.source, Source::Schema { .. }))?;
+        let create = async |job: &Job<'_>| {
+            let (name, router) = (&new.name, &job.controller.url);
+            self.wait_for_abandoned(name).await?;
+            let (id, filled) = self.build(job, new, recipe, options).await?;
             if let Some(version) = version {
-                let target = url::once_reachable(&controller.url, &new.name, &self.notices).await;
-                let script = schema::version_script(version);
-                if let Err(error) =
-                    schema::load(&url::as_first_superuser(&target, &controller.url), script).await
-                {
-                    let _ = self.delete_record(&new.name, id).await;
-                    return Err(error);
-                }
+                version::set(&url::as_first_superuser(router, name, &self.notices).await, version).await?;
             }
-            self.client.manage_volume(&new.name, VolumeChange::Finish { id }).await?;
-            Ok(url::once_reachable(&controller.url, &new.name, &self.notices).await)
-        })
+            self.store_recipe(name, id, filled.as_ref()).await?;
+            job.finish(name, id).await?;
+            Ok(Created::new(url::once_reachable(router, name, &self.notices).await, filled))
+        };
+        self.with_job(&options.control, create).await
     }
 
     /// Reserves the name and fills the volume. Returns the ID of the record, which is still in the phase `Creating`.
-    async fn build(&self, new: &NewBranch, controller: &ControllerInfo) -> Result<u64, ManageError> {
+    async fn build(
+        &self,
+        job: &Job<'_>,
+        new: &NewBranch,
+        recipe: Option<Recipe>,
+        options: &CopyOptions,
+    ) -> Result<(u64, Option<Filled>), ManageError> {
         let parent = match &new.source {
             Source::Empty => None,
-            Source::Data { parent, .. } | Source::Schema { parent, .. } => {
-                Some(source::find(&self.client.cluster().await?, parent)?.clone())
+            Source::Data { parent, at } | Source::Schema { parent, at } => {
+                Some((self.ready_volume(parent).await?, *at))
             }
         };
         let created_ms = self.client.cluster_time().await.now_ms();
         let record = ManagedVolume {
-            phase: Phase::Creating,
             created_ms,
-            is_branch: true,
-            parent: parent.as_ref().map(|parent| parent.name.clone()),
-            is_schema_only: matches!(new.source, Source::Schema { .. }),
+            parent: parent.as_ref().map(|(parent, _)| parent.name.clone()),
+            // A masked branch has this too, so that the reset of an older build never clones its parent.
+            is_schema_only: recipe.is_some(),
             expires_ms: new.expires_s.map(|seconds| created_ms + 1000 * seconds),
             endpoint: Some(Endpoint { settings: new.endpoint, run: None }),
             ..new_record()
         };
-        let id = record.id;
-        self.client.manage_volume(&new.name, VolumeChange::Add(record)).await?;
-        let filled = match (&new.source, &parent) {
-            (Source::Data { at, .. }, Some(parent)) => {
-                self.clone_data(&new.name, parent, *at, controller).await
+        let id = job.reserve(&new.name, record).await?;
+        match (parent, recipe) {
+            (Some((parent, at)), Some(recipe)) => {
+                return Ok((id, Some(job.fill((&new.name, id), (&parent, at), recipe, options).await?)));
             }
-            (Source::Schema { at, .. }, Some(parent)) => {
-                self.copy_schema(&new.name, parent, *at, controller).await
-            }
-            _ => self.create_empty(&new.name, None).await,
-        };
-        if filled.is_err() {
-            // If this fails too, a controller deletes the branch later.
-            let _ = self.delete_record(&new.name, id).await;
+            (Some((parent, at)), None) => self.clone_data(&new.name, &parent, at, &job.controller).await?,
+            (None, _) => self.create_empty(&new.name, None).await?,
         }
-        filled.map(|()| id)
+        Ok((id, None))
     }
 
-    async fn clone_data(
+    /// Records how a branch was filled, so that a reset repeats it.
+    async fn store_recipe(&self, name: &str, record: u64, filled: Option<&Filled>) -> Result<(), MetaError> {
+        let Some(recipe) = filled.map(|filled| filled.recipe.clone()) else { return Ok(()) };
+        match self
+            .client
+            .change_branch_job(JobChange::SetRecipe { name: name.to_owned(), record, recipe })
+            .await
+        {
+            // Only a schema-only branch gets this far.
+            Err(MetaError::NotKnownYet { .. }) => Ok(()),
+            outcome => outcome,
+        }
+    }
+
+    /// Returns how a branch was filled, or `None` if it was cloned.
+    async fn recipe_of(&self, name: &str, record: &ManagedVolume) -> Result<Option<Recipe>, MetaError> {
+        if !record.is_schema_only {
+            return Ok(None);
+        }
+        let stored = self.client.branch_jobs().await?.remove(name).and_then(|found| found.recipe);
+        Ok(Some(stored.unwrap_or_else(|| {
+            // Earlier builds copied both, and the branch's users log in with those passwords.
+            let mut recipe = Recipe::default();
+            (recipe.keeps_passwords, recipe.keeps_user_mappings) = (true, true);
+            recipe
+        })))
+    }
+
+    pub(super) async fn clone_data(
         &self,
         name: &str,
         parent: &VolumeInfo,
@@ -147,7 +190,11 @@ impl Manager {
     }
 
     /// Creates an empty volume with the layout of `like`. It is encrypted if `like` is, or else if all storage nodes encrypt.
-    async fn create_empty(&self, name: &str, like: Option<&VolumeInfo>) -> Result<(), ManageError> {
+    pub(super) async fn create_empty(
+        &self,
+        name: &str,
+        like: Option<&VolumeInfo>,
+    ) -> Result<(), ManageError> {
         let view = self.client.cluster().await?;
         let (geometry, segments) = like
             .map_or((Geometry::default(), SegmentLayout::default()), |like| (like.geometry, like.segments));
@@ -159,40 +206,6 @@ impl Manager {
             true => self.client.create_encrypted_volume(name, geometry, segments).await?,
             false => self.client.create_volume(name, geometry, segments).await?,
         };
-        Ok(())
-    }
-
-    async fn copy_schema(
-        &self,
-        name: &str,
-        parent: &VolumeInfo,
-        at: Option<Moment>,
-        controller: &ControllerInfo,
-    ) -> Result<(), ManageError> {
-        let at = moment::resolve(&self.client, at)
-            .await
-            .map_err(BranchError::from)?
-            .map(|at| format!("{}+00", moment::text(at)));
-        let mut settings: Vec<_> = at.iter().map(|at| ("sextant.as_of", at.as_str())).collect();
-        let target = url::once_reachable(&controller.url, name, &self.notices).await;
-        let version =
-            schema::postgres_version(&url::with_settings(&controller.url, &parent.name, &settings)).await?;
-        // A session that reports an earlier version cannot describe every object.
-        let number = version.to_string();
-        settings.extend(
-            (version > schema::FIRST_VERSION).then_some(("sextant.postgres_version", number.as_str())),
-        );
-        let script =
-            schema::dump(&url::with_settings(&controller.url, &parent.name, &settings), version).await?;
-        self.create_empty(name, Some(parent)).await?;
-        schema::load(&url::as_first_superuser(&target, &controller.url), script).await?;
-        let limits = match self.client.volume_summary(&parent.name).await {
-            Err(MetaError::NotKnownYet { .. }) => VolumeLimits::default(),
-            summary => summary?.limits,
-        };
-        if limits != VolumeLimits::default() {
-            self.client.limit_volume(name, limits.to_changes()).await?;
-        }
         Ok(())
     }
 
@@ -210,6 +223,16 @@ impl Manager {
         name: &'a str,
         at: Option<Moment>,
     ) -> LocalFuture<'a, Result<String, ManageError>> {
+        Box::pin(async move { Ok(self.reset_with_options(name, at, &CopyOptions::default()).await?.url) })
+    }
+
+    /// Like [`Manager::reset`]. A masked branch is masked again as it was created, with the key and the number of jobs in `options`.
+    pub fn reset_with_options<'a>(
+        &'a self,
+        name: &'a str,
+        at: Option<Moment>,
+        options: &'a CopyOptions,
+    ) -> LocalFuture<'a, Result<Created, ManageError>> {
         Box::pin(async move {
             let check = |record: ManagedVolume| {
                 let refused = |why: &str| {
@@ -223,10 +246,10 @@ impl Manager {
                 }
             };
             let (parent, record) = check(self.branch(name).await?)?;
-            let controller = self.controller().await?;
+            let recipe = options.repeat(name, self.recipe_of(name, &record).await?)?;
             let fresh = NewBranch {
-                name: format!("{name}.reset-{:08x}", new_record().id as u32),
-                source: if record.is_schema_only {
+                name: format!("{name}{RESET_SUFFIX}-{:08x}", new_record().id as u32),
+                source: if recipe.is_some() {
                     Source::Schema { parent, at }
                 } else {
                     Source::Data { parent, at }
@@ -234,29 +257,34 @@ impl Manager {
                 expires_s: None,
                 endpoint: super::DEFAULT_ENDPOINT,
             };
-            let id = self.build(&fresh, &controller).await?;
-            let swap = async {
+            // The job deletes the temporary name, which then belongs to whichever volume is not needed.
+            let reset = async |job: &Job<'_>| {
+                let (_, filled) = self.build(job, &fresh, recipe, options).await?;
                 if check(self.branch(name).await?)?.1.id != record.id {
                     return Err(ManageError::Conflict(format!(
                         "branch \"{name}\" was replaced during its reset"
                     )));
                 }
-                let place = self.open_archive(Some(&controller)).await.ok();
-                Ok(replace(&self.client, place.as_ref(), name, &fresh.name, &self.notices).await?)
+                let place = self.open_archive(Some(&job.controller)).await.ok();
+                replace(&self.client, place.as_ref(), name, &fresh.name, &self.notices).await?;
+                self.store_recipe(name, record.id, filled.as_ref()).await?;
+                Ok(Created::new(url::of_volume(&job.controller.url, name), filled))
             };
-            // The temporary name now belongs to whichever volume is not needed.
-            swap.await.and(self.delete_record(&fresh.name, id).await)?;
-            Ok(url::of_volume(&controller.url, name))
+            self.with_job(&options.control, reset).await
         })
     }
 
     /// Deletes a branch. Its name is free when this returns, and a controller removes its archive afterwards.
     pub fn delete<'a>(&'a self, name: &'a str) -> LocalFuture<'a, Result<(), ManageError>> {
-        Box::pin(async move { self.delete_record(name, self.branch(name).await?.id).await })
+        Box::pin(async move {
+            let id = self.branch(name).await?.id;
+            self.client.manage_volume(name, VolumeChange::Delete { id, expired_by_ms: None }).await?;
+            self.wait_until_dropped(name, id).await
+        })
     }
 
-    async fn delete_record(&self, name: &str, id: u64) -> Result<(), ManageError> {
-        self.client.manage_volume(name, VolumeChange::Delete { id, expired_by_ms: None }).await?;
+    /// Drops the volume of a record that is being deleted, as soon as its engines have stopped.
+    pub(super) async fn wait_until_dropped(&self, name: &str, id: u64) -> Result<(), ManageError> {
         let deadline = Instant::now() + STOP_TIMEOUT;
         while let Some(holder) = self.drop_deleted(name, id).await? {
             if Instant::now() >= deadline {

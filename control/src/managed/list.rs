@@ -5,6 +5,7 @@ use sextant_history::archive::{Archive, LocalFuture};
 use sextant_history::list::DocumentError;
 use sextant_history::survey::{list_volume_groups, summarize_group};
 use sextant_history::volume::VolumeHistory;
+use sextant_meta::branch_jobs::JobRecords;
 use sextant_meta::managed::{EndpointSettings, ManagedVolume, Phase};
 use sextant_meta::{ClusterView, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, VolumeId};
@@ -37,6 +38,34 @@ pub struct BranchInfo {
     pub restorable_to: Option<String>,
     pub endpoint: Option<EndpointSettings>,
     pub url: Option<String>,
+}
+
+/// A volume, with what was added after [`BranchInfo`] was released as an exhaustive struct.
+#[derive(Debug, Serialize)]
+#[non_exhaustive]
+pub struct BranchDetails {
+    #[serde(flatten)]
+    pub info: BranchInfo,
+    /// Whether the volume has masked rows of its parent.
+    pub masked: bool,
+    /// What the job that fills it is doing.
+    pub progress: Option<String>,
+}
+
+impl BranchDetails {
+    fn new(info: BranchInfo, jobs: &JobRecords) -> BranchDetails {
+        let found = jobs.get(&info.name);
+        let progress = found.and_then(|found| found.job.as_ref()).map(|job| job.progress.clone());
+        BranchDetails {
+            masked: is_masked(&info.name, jobs),
+            progress: progress.filter(|text| !text.is_empty()),
+            info,
+        }
+    }
+}
+
+fn is_masked(name: &str, jobs: &JobRecords) -> bool {
+    jobs.get(name).and_then(|found| found.recipe.as_ref()).is_some_and(|recipe| recipe.is_masked)
 }
 
 fn state(view: &ClusterView, volume: Option<&VolumeInfo>, record: Option<&ManagedVolume>) -> &'static str {
@@ -83,18 +112,36 @@ fn in_tree_order(mut rest: Vec<BranchInfo>) -> Vec<BranchInfo> {
 impl Manager {
     /// Returns all volumes, each followed by its branches.
     pub fn list(&self) -> LocalFuture<'_, Result<Vec<BranchInfo>, ManageError>> {
-        Box::pin(async move { Ok(in_tree_order(self.describe_all(None).await?)) })
+        Box::pin(async move { Ok(self.list_with_details().await?.into_iter().map(|one| one.info).collect()) })
     }
 
-    pub fn describe<'a>(&'a self, name: &'a str) -> LocalFuture<'a, Result<BranchInfo, ManageError>> {
+    pub fn list_with_details(&self) -> LocalFuture<'_, Result<Vec<BranchDetails>, ManageError>> {
         Box::pin(async move {
-            let found = self.describe_all(Some(name)).await?.pop();
-            Ok(found.ok_or_else(|| MetaError::UnknownVolume { name: name.to_owned() })?)
+            let (all, jobs) = self.describe_all(None).await?;
+            Ok(in_tree_order(all).into_iter().map(|info| BranchDetails::new(info, &jobs)).collect())
         })
     }
 
-    async fn describe_all(&self, only: Option<&str>) -> Result<Vec<BranchInfo>, ManageError> {
+    pub fn describe<'a>(&'a self, name: &'a str) -> LocalFuture<'a, Result<BranchInfo, ManageError>> {
+        Box::pin(async move { Ok(self.describe_with_details(name).await?.info) })
+    }
+
+    pub fn describe_with_details<'a>(
+        &'a self,
+        name: &'a str,
+    ) -> LocalFuture<'a, Result<BranchDetails, ManageError>> {
+        Box::pin(async move {
+            let (mut found, jobs) = self.describe_all(Some(name)).await?;
+            let info = found.pop().ok_or_else(|| MetaError::UnknownVolume { name: name.to_owned() })?;
+            Ok(BranchDetails::new(info, &jobs))
+        })
+    }
+
+    /// Leaves out the clones that jobs read.
+    async fn describe_all(&self, only: Option<&str>) -> Result<(Vec<BranchInfo>, JobRecords), ManageError> {
         let (view, (managed, controller)) = (self.client.cluster().await?, self.read().await?);
+        let jobs = self.client.branch_jobs().await?;
+        let is_hidden = |name: &str| jobs.get(name).is_some_and(|found| found.recipe.is_none());
         let place = self.open_archive(controller.as_ref()).await.ok();
         let reserved =
             managed.by_name.keys().filter(|name| view.volumes.iter().all(|volume| volume.name != **name));
@@ -104,7 +151,9 @@ impl Manager {
             .map(|volume| (&volume.name, Some(volume)))
             .chain(reserved.map(|name| (name, None)));
         let mut all = Vec::new();
-        for (name, volume) in named.filter(|(name, _)| only.is_none_or(|only| only == *name)) {
+        for (name, volume) in
+            named.filter(|(name, _)| only.is_none_or(|only| only == *name) && !is_hidden(name))
+        {
             let record = managed.by_name.get(name);
             let (mut own_bytes, mut times) = (None, None);
             if let Some((place, volume)) = place.as_ref().zip(volume) {
@@ -125,7 +174,7 @@ impl Manager {
                 state: state(&view, volume, record),
                 is_branch: record.is_some_and(|record| record.is_branch),
                 protected: record.is_some_and(|record| record.is_protected),
-                schema_only: record.is_some_and(|record| record.is_schema_only),
+                schema_only: record.is_some_and(|record| record.is_schema_only) && !is_masked(name, &jobs),
                 created: created_ms.map(second),
                 age_s: created_ms.map(|created| now_ms().saturating_sub(created) / 1000),
                 expires: record.and_then(|record| record.expires_ms).map(second),
@@ -141,6 +190,6 @@ impl Manager {
                     .map(|controller| url::of_volume(&controller.url, name)),
             });
         }
-        Ok(all)
+        Ok((all, jobs))
     }
 }

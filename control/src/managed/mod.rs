@@ -5,33 +5,45 @@
 //! | --- | --- |
 //! | here | finds the controller, and changes endpoints, expiry times and protection |
 //! | `create` | creates, resets and deletes branches |
-//! | `schema` | copies roles and schema for `--schema-only` |
+//! | `copy` | fills masked and schema-only branches |
+//! | `diff` | compares schemas |
+//! | `job`, `worker` | keep others out of unfinished volumes, clean up after a failure, and run the SQL in a child process |
+//! | `version` | sets the version of an empty volume |
 //! | `list` | describes the volumes |
 //! | `url` | makes a volume's URL |
 //!
 //! Invariant: a name is reserved in the metadata group before anything is created for it, so a controller can remove whatever an
 //! interrupted command has left.
 
+mod copy;
 mod create;
+mod diff;
+mod job;
 mod list;
-mod schema;
 mod url;
+mod version;
+mod worker;
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::time::Duration;
 
+pub use copy::{CopyOptions, Created};
 pub use create::{NewBranch, Source};
-pub use list::BranchInfo;
+pub use diff::DiffOptions;
+pub(crate) use job::JOB_SILENCE;
+pub use job::JobControl;
+pub use list::{BranchDetails, BranchInfo};
 use sextant_history::archive::LocalFuture;
 use sextant_meta::managed::{
     ControllerInfo, Endpoint, EndpointSettings, ManagedVolume, ManagedVolumes, Phase, VolumeChange,
 };
-use sextant_meta::{MetaClient, MetaError};
+use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use tokio::time::{Instant, sleep};
 pub use url::check_router_url;
+pub use worker::{WorkerEvent, run_jobs_in_own_program};
 
 use crate::archive_key::ArchiveKeys;
-use crate::branch::{ArchiveLocation, BranchError};
+use crate::branch::{ArchiveLocation, BranchError, source};
 use crate::moment::now_ms;
 use crate::notices::Notices;
 
@@ -44,6 +56,10 @@ pub const DEFAULT_ENDPOINT: EndpointSettings = EndpointSettings {
     replicas: 0,
     idle_s: Some(300),
 };
+/// The name of a clone that a job reads, without its last hyphen and random end.
+pub(crate) const HIDDEN_CLONE: &str = "job-source";
+/// What a reset appends to the branch's name for the new volume, before a hyphen and a random end.
+pub(crate) const RESET_SUFFIX: &str = ".reset";
 /// How long a command waits for a controller to report to a new metadata leader.
 const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -68,6 +84,10 @@ pub enum ManageError {
     Schema(String),
     #[error("engine {instance} does not answer: {why}")]
     Engine { instance: String, why: String },
+}
+
+fn not_ready(name: &str) -> ManageError {
+    ManageError::Conflict(format!("volume \"{name}\" is being created or deleted; see `sextant branch list`"))
 }
 
 /// Returns the record of a volume that has no endpoint yet, and is not a branch.
@@ -130,6 +150,15 @@ impl Manager {
         }
     }
 
+    /// Returns the volume with this name or ID, unless it is being created or deleted.
+    async fn ready_volume(&self, name: &str) -> Result<VolumeInfo, ManageError> {
+        let volume = source::find(&self.client.cluster().await?, name)?.clone();
+        match self.record(&volume.name).await? {
+            Some(record) if record.phase != Phase::Ready => Err(not_ready(&volume.name)),
+            _ => Ok(volume),
+        }
+    }
+
     pub(crate) async fn open_archive(
         &self,
         controller: Option<&ControllerInfo>,
@@ -153,9 +182,7 @@ impl Manager {
             let is_unused = volumes.is_unused();
             if self.take_record(&mut volumes, name).await?.is_some_and(|record| record.phase != Phase::Ready)
             {
-                return Err(ManageError::Conflict(format!(
-                    "volume \"{name}\" is being created or deleted; see `sextant branch list`"
-                )));
+                return Err(not_ready(name));
             }
             let controller = match controller {
                 Some(controller) => controller,

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use sextant_meta::branch_jobs::JOB_USER;
 use sextant_meta::{MetaClient, MetaError};
 use sextant_node::sql_startup::VOLUME_PARAMETER;
 use tokio::net::TcpStream;
@@ -36,13 +37,39 @@ pub fn check_router_url(url: &str) -> Result<(), String> {
 /// Returns the URL of a volume. Unless the router's URL has a place for the name, it is given in `options`, which unlike a suffix of the
 /// database stays in effect when a client connects to another database.
 pub(super) fn of_volume(router: &str, volume: &str) -> String {
-    with_settings(router, volume, &[])
+    with_settings(router, volume, !router.contains(PLACEHOLDER), &[])
 }
 
-/// Like [`of_volume`], with more settings for the session.
-pub(super) fn with_settings(router: &str, volume: &str, settings: &[(&str, &str)]) -> String {
+/// Like [`of_volume`], for a client that also connects to other databases, with more settings for its sessions.
+pub(super) fn for_any_database(router: &str, volume: &str, settings: &[(&str, &str)]) -> String {
+    with_settings(router, volume, true, settings)
+}
+
+/// Returns the URL with which a job logs in to some database of a volume.
+pub(super) fn for_job(router: &str, volume: &str, password: &str) -> String {
+    format!("{}&user={JOB_USER}&dbname={JOB_USER}&password={password}", for_any_database(router, volume, &[]))
+}
+
+/// Splits a URL into its scheme, its user, and what follows.
+fn split_user(url: &str) -> (&str, &str, &str) {
+    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    let (user, rest) =
+        rest.split_once('@').filter(|(user, _)| !user.contains(['/', '?'])).unwrap_or(("", rest));
+    (scheme, user, rest)
+}
+
+pub(super) fn has_user(url: &str, name: &str) -> bool {
+    percent_decode_str(split_user(url).1).eq(name.bytes())
+}
+
+pub(super) fn with_login(url: &str, user: &str, password: &str) -> String {
+    let (scheme, _, rest) = split_user(url);
+    format!("{scheme}://{}:{password}@{rest}", utf8_percent_encode(user, RESERVED))
+}
+
+fn with_settings(router: &str, volume: &str, has_option: bool, settings: &[(&str, &str)]) -> String {
     let url = router.replace(PLACEHOLDER, &utf8_percent_encode(volume, RESERVED).to_string());
-    let named = (!router.contains(PLACEHOLDER)).then_some((VOLUME_PARAMETER, volume));
+    let named = has_option.then_some((VOLUME_PARAMETER, volume));
     let escaped = |value: &str| value.replace('\\', "\\\\").replace(' ', "\\ ");
     let options: Vec<String> =
         named.iter().chain(settings).map(|(name, value)| format!("-c{name}={}", escaped(value))).collect();
@@ -93,11 +120,10 @@ pub(super) async fn without_router(
     })
 }
 
-/// Makes the URL of an empty volume log in with the only role that it has. The database is its only one too, unless the
-/// routers' URL, `template`, needs its database to name the volume.
-pub(super) fn as_first_superuser(url: &str, template: &str) -> String {
-    let database = if template.contains(PLACEHOLDER) { "" } else { "&dbname=postgres" };
-    format!("{url}{}user=postgres{database}", if url.contains('?') { '&' } else { '?' })
+/// Returns the URL of an empty volume, with the only role and the only database that it has.
+pub(super) async fn as_first_superuser(router: &str, volume: &str, notices: &Notices) -> String {
+    once_reachable(router, volume, notices).await;
+    format!("{}&user=postgres&dbname=postgres", for_any_database(router, volume, &[]))
 }
 
 #[cfg(test)]
@@ -117,5 +143,7 @@ mod tests {
             assert!(check_router_url(wrong).is_err(), "{wrong}");
         }
         assert_eq!(check_router_url(router), Ok(()));
+        assert_eq!(with_login("postgres://h/db?a=@", "o'a", "pw"), "postgres://o%27a:pw@h/db?a=@");
+        assert!(has_user("postgres://o%27a@h/db", "o'a") && !has_user(router, "h"));
     }
 }

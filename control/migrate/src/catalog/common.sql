@@ -1,4 +1,4 @@
--- The start of every query in `objects.sql` and `relations.sql`. A server may keep pg_cron in another database.
+-- The start of every query in `objects.sql`, `relations.sql` and `exact.sql`. A server may keep pg_cron in another database.
 WITH schemas AS (
     SELECT *, format('SCHEMA %I', nspname) AS object FROM pg_namespace
     WHERE nspname = 'pg_catalog' OR NOT (starts_with(nspname, 'pg_') OR nspname IN ('information_schema', 'sextant_migrate')

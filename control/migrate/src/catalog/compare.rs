@@ -132,7 +132,7 @@ impl<'a> Pair<'a> {
     }
 
     /// Returns an attribute of the source and of the target.
-    pub(super) fn values(self, object: &str, label: &str) -> [&'a str; 2] {
+    pub(crate) fn values(self, object: &str, label: &str) -> [&'a str; 2] {
         [self.source, self.target]
             .map(|catalog| catalog.get(object).map_or("", |object| object.attribute(label)))
     }

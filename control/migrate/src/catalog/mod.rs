@@ -20,6 +20,7 @@ use serde::Serialize;
 
 pub(crate) use self::baseline::Baseline;
 pub(crate) use self::compare::{Mismatch, Pair, Way};
+pub(crate) use self::privileges::GRANT;
 use crate::error::Result;
 use crate::migration::Migration;
 
@@ -62,6 +63,10 @@ pub(crate) struct Object {
 impl Object {
     pub(crate) fn attribute(&self, label: &str) -> &str {
         self.attributes.get(label).map_or("", String::as_str)
+    }
+
+    pub(crate) fn labels(&self) -> impl Iterator<Item = &str> {
+        self.attributes.keys().map(String::as_str)
     }
 }
 

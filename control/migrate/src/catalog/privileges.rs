@@ -17,7 +17,7 @@ const NAMES: [(char, &str); 11] = [
 ];
 
 /// The start of the labels of grants.
-pub(super) const GRANT: &str = "grant to ";
+pub(crate) const GRANT: &str = "grant to ";
 
 /// Returns the grantee, the letters and the grantor of each item. Which names are quoted depends on the server's locale.
 fn items(acl: &str) -> impl Iterator<Item = [String; 3]> {

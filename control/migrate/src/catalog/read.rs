@@ -116,6 +116,18 @@ impl Server {
         Ok(catalog)
     }
 
+    /// Like [`Server::catalog`], with all else that a dump shows. Only the results of Sextant are comparable.
+    pub(crate) async fn exact_catalog(&mut self) -> Result<Catalog> {
+        let members: BTreeSet<Address> = self.query(MEMBERS).await?.iter().map(address).collect();
+        let mut catalog = self.catalog().await?;
+        for query in include_str!("exact.sql").split_terminator(";\n") {
+            for row in self.query(&format!("{}{query}", include_str!("common.sql"))).await? {
+                add(&mut catalog, &row, &members);
+            }
+        }
+        Ok(catalog)
+    }
+
     /// Returns a text that changes with everything that the comparison reads. It is comparable only on this server.
     /// No transaction may be open.
     pub(crate) async fn schema_fingerprint(&mut self) -> Result<String> {

@@ -26,7 +26,7 @@ const OWN_OBJECTS: &str = "SELECT 'pg_trigger'::regclass::oid, oid FROM pg_trigg
     UNION ALL SELECT 'pg_event_trigger'::regclass::oid, oid FROM pg_event_trigger WHERE starts_with(evtname, 'sextant_migrate')";
 
 /// Returns the error among the messages of `pg_dump --verbose`.
-fn complaint(messages: &str) -> String {
+pub(crate) fn complaint(messages: &str) -> String {
     let error = messages.split_once(": error: ").map_or(messages, |(_, error)| error);
     format!("{:.500}", error.trim().replace('\n', "; "))
 }
@@ -73,14 +73,23 @@ impl Server {
         format!("It needs pg_dump {} or later, which --pg-dump can name", self.major_version())
     }
 
-    async fn run_pg_dump(&mut self, program: &Path) -> Result<Output> {
-        let (mut options, name) =
-            (self.options.clone(), format!("sextant migrate dump {}", self.process_id()));
+    /// Returns the command line with which `pg_dump` or `pg_dumpall` connects like this session, under the application name `name`.
+    pub(crate) fn dump_command(&self, program: &Path, name: &str) -> tokio::process::Command {
+        let mut options = self.options.clone();
         options.set("password", "");
-        options.set("application_name", &name);
+        options.set("application_name", name);
         options.set("client_encoding", "UTF8");
         options.set("options", &format!("{} {SETTINGS}", self.options.get("options").unwrap_or_default()));
         let mut command = tokio::process::Command::new(program);
+        command.args(["--no-password", "--encoding=UTF8", "--dbname"]).arg(options.to_connection_string());
+        command.envs(self.options.get("password").map(|password| ("PGPASSWORD", password)));
+        command.env("LC_ALL", "C").stdin(Stdio::null()).kill_on_drop(true);
+        command
+    }
+
+    async fn run_pg_dump(&mut self, program: &Path) -> Result<Output> {
+        let name = format!("sextant migrate dump {}", self.process_id());
+        let mut command = self.dump_command(program, &name);
         command.args([
             "--schema-only",
             "--verbose",
@@ -88,12 +97,10 @@ impl Server {
             "--no-subscriptions",
             "--no-tablespaces",
         ]);
-        command.args(["--exclude-schema=sextant_migrate", "--no-password", "--encoding=UTF8"]);
+        command.arg("--exclude-schema=sextant_migrate");
         // This limit is for a `pg_dump` that outlives the command. It does not cover the locks on views.
         command.arg(format!("--lock-wait-timeout={}", 2000 * LOCK_WAIT_S));
-        command.arg("--dbname").arg(options.to_connection_string()).env("LC_ALL", "C");
-        command.envs(self.options.get("password").map(|password| ("PGPASSWORD", password)));
-        let mut running = std::pin::pin!(command.stdin(Stdio::null()).kill_on_drop(true).output());
+        let mut running = std::pin::pin!(command.output());
         let waiting = format!(
             "FROM pg_stat_activity WHERE application_name = '{name}' AND usename = session_user AND wait_event_type = 'Lock'"
         );

@@ -13,7 +13,9 @@ mod rehearsal;
 mod restore;
 mod split;
 
-pub(crate) use restore::Effects;
+pub(crate) use dump::complaint;
+pub(crate) use restore::{BATCH_STATEMENTS, Effects};
+pub(crate) use split::{Entry, split_dump, without_psql_commands};
 
 /// The statements that create one object.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::migration::Migration;
 use crate::server::Server;
 
-pub(super) const BATCH_STATEMENTS: usize = 32;
+pub(crate) const BATCH_STATEMENTS: usize = 32;
 
 /// The SQLSTATEs and classes that say nothing about the statement: connections, rollbacks, resources, locks and shutdowns.
 const TRANSIENT: [&str; 6] = ["08", "40", "53", "55P03", "57", "58"];

@@ -6,8 +6,12 @@ use super::Definition;
 use crate::catalog::Address;
 
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Entry {
-    pub(super) definition: Definition,
+pub(crate) struct Entry {
+    pub(crate) definition: Definition,
+    /// The type that the dump gives it, such as `FK CONSTRAINT`.
+    pub(crate) kind: String,
+    /// Whether it needs an earlier entry of the same dump.
+    pub(crate) depends_on_entry: bool,
     /// The object that it creates, if that has an OID.
     pub(super) address: Option<Address>,
     /// Whether it sets the privileges of an object that comes with the server or with an extension.
@@ -48,36 +52,48 @@ fn numbered(header: &str) -> Option<(&str, Address)> {
     Some((number, (class.parse().ok()?, oid.parse().ok()?)))
 }
 
-/// Turns `orders; Type: TABLE; Schema: public; Owner: app` into `TABLE public.orders`.
-fn object(header: &str) -> String {
+/// Turns `orders; Type: TABLE; Schema: public; Owner: app` into `TABLE` and `TABLE public.orders`.
+fn kind_and_object(header: &str) -> (String, String) {
     let (name, rest) = header.rsplit_once("; Type: ").unwrap_or((header, ""));
     let (kind, rest) = rest.split_once("; Schema: ").unwrap_or_default();
-    match rest.split_once("; Owner: ") {
+    let object = match rest.split_once("; Owner: ") {
         Some((schema, _)) if schema != "-" && !matches!(kind, "ACL" | "COMMENT") => {
             format!("{kind} {schema}.{name}")
         }
         _ => format!("{kind} {name}"),
-    }
+    };
+    (kind.to_owned(), object)
+}
+
+/// Returns a script without its commands for psql.
+pub(crate) fn without_psql_commands(script: &str) -> String {
+    let mut open = None;
+    let is_sql = |line: &&str| {
+        let is_sql = open.is_some() || !line.starts_with('\\');
+        if is_sql {
+            open = open_quote(line, open.take());
+        }
+        is_sql
+    };
+    script.split_inclusive('\n').filter(is_sql).collect()
 }
 
 /// Splits a dump at the comments that introduce its objects. The settings before and between them are left out.
-pub(super) fn split_dump(dump: &str) -> Vec<Entry> {
+pub(crate) fn split_dump(dump: &str) -> Vec<Entry> {
     let (mut entries, mut numbers, mut open) = (Vec::<Entry>::new(), BTreeSet::new(), None);
-    let mut depends_on_entry = false;
     for line in dump.split_inclusive('\n') {
         let is_quoted = open.is_some();
         let after = |start: &str| line.strip_prefix(start).filter(|_| !is_quoted);
         if let Some((number, address)) = after("-- TOC entry ").and_then(numbered) {
             numbers.insert(number);
-            depends_on_entry = false;
             entries.push(Entry { address: (address.1 != 0).then_some(address), ..Entry::default() });
         }
         let Some(entry) = entries.last_mut() else { continue };
         if let Some(dependencies) = after("-- Dependencies: ") {
-            depends_on_entry = dependencies.split_whitespace().any(|number| numbers.contains(number));
+            entry.depends_on_entry = dependencies.split_whitespace().any(|number| numbers.contains(number));
         } else if let Some(header) = after("-- Name: ") {
-            entry.definition.object = object(header);
-            entry.is_acl_of_provided = entry.definition.object.starts_with("ACL ") && !depends_on_entry;
+            (entry.kind, entry.definition.object) = kind_and_object(header);
+            entry.is_acl_of_provided = entry.kind == "ACL" && !entry.depends_on_entry;
         } else if ["--", "\\", "SET default_table_access_method "]
             .into_iter()
             .all(|start| after(start).is_none())
@@ -102,9 +118,11 @@ mod tests {
              SET default_table_access_method = heap;\n\
              -- TOC entry 2 (class 0 OID 0)\n-- Name: TABLE t; Type: COMMENT; Schema: s; Owner: o\n{comment}\\unrestrict key\n"
         );
-        let entry = |object: &str, sql: &str| {
-            Entry::from(Definition { object: object.to_owned(), sql: sql.to_owned() })
+        let entry = |object: &str, sql: &str| Entry {
+            kind: object.split(' ').take(1).collect(),
+            ..Entry::from(Definition { object: object.to_owned(), sql: sql.to_owned() })
         };
+        assert_eq!(without_psql_commands(&format!("\\restrict it's\n{body}\\c a\n")), body);
         let function = Entry { address: Some((1255, 16400)), ..entry("FUNCTION s.f(integer)", body) };
         assert_eq!(split_dump(&dump), [function, entry("COMMENT TABLE t", comment)]);
     }

@@ -12,6 +12,7 @@ use tokio::process::{Child, Command};
 
 use super::Runner;
 use crate::log_file::redirect_output;
+use crate::managed::{HIDDEN_CLONE, RESET_SUFFIX};
 
 /// How long an engine may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -39,13 +40,19 @@ impl Processes {
             .args(&self.arguments)
             .args(["--endpoint", &engine.name]);
         if let Some(dir) = &self.log_dir {
-            let volume =
-                engine.volume.replace(|c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c), "_");
+            let volume = without_job_id(&engine.volume)
+                .replace(|c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c), "_");
             redirect_output(&mut command, &dir.join(format!("endpoint-{volume}-{}.log", engine.number)));
         }
         // A separate process group keeps Ctrl-C from reaching the engine before its turn.
         command.stdin(Stdio::null()).process_group(0).kill_on_drop(true).spawn()
     }
+}
+
+/// Removes the random end from the name of a volume that a job uses, so that each job does not leave another log.
+fn without_job_id(volume: &str) -> &str {
+    let is_temporary = |start: &&str| *start == HIDDEN_CLONE || start.ends_with(RESET_SUFFIX);
+    volume.rsplit_once('-').map(|(start, _)| start).filter(is_temporary).unwrap_or(volume)
 }
 
 fn ask_to_stop((child, asked): &mut (Child, Option<Instant>)) {
