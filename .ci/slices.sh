@@ -208,6 +208,7 @@ slice disasters-2 release .ci/disasters "$fire" "$target/disasters" {18..34}
 slice disasters-3 release .ci/disasters "$fire" "$target/disasters" {35..50}
 slice router release "$fire" --switchovers 100 --kills 100
 slice online-rewrite release .ci/online-rewrite "$sextant" 20
+slice masking-bench release .ci/masking-bench "$sextant"
 slice large-calls release_tests env SEXTANT_TEST_TIER=long SEXTANT_ARGUMENT_MIB=64 cargo test --release --workspace --test it large_calls
 slice mutants tests .ci/models-bite
 for n in 32 96; do
@@ -258,11 +259,12 @@ for n in 1 2 3; do
 done
 slice logical tests tests --test it -- logical::subscribing
 slice every-second tests tests --test it -- every_second
+slice masking tests tests --test it -- masking:: schema_diff::
 slice processors-idle tests tests --test it -- many_processors::
 slice borders-32-bits tests tests --test it -- borders:: --skip 128_tib
 slice borders-128-tib tests tests --test it -- borders::a_volume_passes_128_tib
 for n in 1 2 3 4 5 6; do
     slice "cluster-$n" tests shard "$n" 6 it --skip bench:: --skip logical::subscribing --skip every_second \
-        --skip many_processors:: --skip borders::
+        --skip many_processors:: --skip borders:: --skip masking:: --skip schema_diff::
 done
 slice other-binaries tests other_binaries

@@ -12,17 +12,17 @@ use crate::audit::trail_with;
 use crate::browser;
 use crate::replicas::{run, text};
 
-/// Runs a command and returns the last line that it prints.
+/// Runs a command and returns the last line of its result.
 #[track_caller]
-fn done(cluster: &Cluster, words: &str) -> String {
+pub(crate) fn done(cluster: &Cluster, words: &str) -> String {
     let printed = cluster
         .sextant(&words.split(' ').collect::<Vec<_>>())
         .unwrap_or_else(|error| panic!("{words}: {error}"));
-    printed.lines().last().unwrap_or_default().to_owned()
+    printed.lines().rfind(|line| !line.starts_with("sextant: ")).unwrap_or_default().to_owned()
 }
 
 #[track_caller]
-fn refused(cluster: &Cluster, words: &str, reason: &str) {
+pub(crate) fn refused(cluster: &Cluster, words: &str, reason: &str) {
     let printed = cluster.sextant(&words.split(' ').collect::<Vec<_>>()).expect_err(words);
     assert!(printed.contains(reason), "{words}: {printed}");
 }
@@ -174,27 +174,33 @@ async fn every_way_to_make_a_volume_ends_with_a_url() {
     cluster.stop();
 }
 
+/// Runs the shell commands in some sections of a guide, and returns what they print.
+pub(crate) fn run_guide(cluster: &Cluster, page: &str, headings: &[&str]) -> String {
+    let page =
+        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides").join(page))
+            .expect("the page");
+    let section = |heading: &&str| {
+        page.split("\n## ").find(|section| section.starts_with(*heading)).expect("the section")
+    };
+    let blocks = headings.iter().map(section).flat_map(|section| section.split("```sh\n").skip(1));
+    let script: String = blocks.filter_map(|block| block.split("```").next()).collect();
+    let folder = tempfile::tempdir().expect("a folder");
+    std::os::unix::fs::symlink(cluster.data(), folder.path().join("sextant-data")).expect("a link");
+    let mut shell = tool_command("sh");
+    shell.args(["-ec", &script]).current_dir(&folder).env("PSQLRC", "/dev/null");
+    let (status, printed) = output(&mut shell);
+    assert!(status.success(), "{printed}");
+    printed
+}
+
 #[test]
 fn the_guide_for_pull_requests_works() {
     if !installed("psql") {
         return;
     }
     let mut cluster = Cluster::started();
-    let page =
-        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/branches.md"))
-            .expect("the page");
-    let guide = page
-        .split("\n## ")
-        .find(|section| section.starts_with("A branch for each pull request"))
-        .expect("the guide");
-    let script: String =
-        guide.split("```sh\n").skip(1).filter_map(|block| block.split("```").next()).collect();
-    let folder = tempfile::tempdir().expect("a folder");
-    std::os::unix::fs::symlink(cluster.data(), folder.path().join("sextant-data")).expect("a link");
-    let mut shell = tool_command("sh");
-    shell.args(["-ec", &script]).current_dir(&folder).env("PSQLRC", "/dev/null");
-    let (status, printed) = output(&mut shell);
-    assert!(status.success() && printed.matches("the test passed").count() == 2, "{printed}");
+    let printed = run_guide(&cluster, "branches.md", &["A branch for each pull request"]);
+    assert_eq!(printed.matches("the test passed").count(), 2, "{printed}");
     assert_eq!(names(&cluster), "main");
     cluster.stop();
 }
@@ -255,6 +261,10 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
             && top["waits_s"]["commits"].as_f64() > Some(0.0),
         "{top}"
     );
+    run(&client, "comment on table t is '<i>changed</i>'").await;
+    let diff = ask("POST /branches/{name}/diff", json!({}), 200);
+    assert_eq!((&diff["base"], &diff["changes"][0]["object"]), (&json!("main"), &json!("TABLE public.t")));
+    ask("POST /branches/{name}/diff", json!({"base": "missing"}), 404);
     let changed = ask(
         "PATCH /branches/{name}",
         json!({"protected": true, "expires": null, "endpoint": {"cache_bytes_max": 8 << 20}}),
@@ -272,6 +282,10 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     for wrong in [
         json!({"name": "x", "form": "main"}),
         json!({"name": "x", "at": "soon"}),
+        json!({"name": "x", "key": "not masked"}),
+        json!({"name": "x", "dry_run": true}),
+        json!({"name": "x", "masked": true, "from": null}),
+        json!({"name": "x", "masked": true, "keep_passwords": true}),
         json!({"name": "x", "endpoint": {"size": 1}}),
     ] {
         ask("POST /branches", wrong, 400);
@@ -318,6 +332,46 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     })
     .await;
     browser::manages_branches(&format!("http://127.0.0.1:{}/", cluster.port() + 40), statement).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_api_and_the_console_mask_and_compare() {
+    if !installed("pg_dump") {
+        return;
+    }
+    let (mut cluster, main) = with_table(&[]).await;
+    run(&main, "alter table t add \"<i>name</i>\" text default 'x'; alter role postgres password 'parent'")
+        .await;
+    let ask = |request: &str, body: Value| call(&cluster, request, "", &body);
+    let schemas = ask("GET /openapi.json", Value::Null).1["components"]["schemas"].take();
+    let (status, plan) = ask("POST /branches", json!({"name": "api", "masked": true, "dry_run": true}));
+    assert_eq!((status, &plan["columns"][1]["fate"]), (200, &json!("unlabelled")));
+    let keys = |object: &Value| {
+        object.as_object().expect("an object").keys().cloned().collect::<std::collections::BTreeSet<_>>()
+    };
+    assert_eq!(keys(&plan), keys(&schemas["CopyReport"]["properties"]));
+    assert_eq!(ask("POST /branches", json!({"name": "api", "masked": true})).0, 409);
+    let (status, created) =
+        ask("POST /branches", json!({"name": "api", "masked": true, "keep_unlabelled": true, "key": "k"}));
+    assert_eq!(
+        (status, &created["masked"], &created["report"]["rows"]),
+        (201, &json!(true), &json!(1)),
+        "{created}"
+    );
+    assert_eq!(
+        (
+            ask("POST /branches/api/reset", json!({})).0,
+            ask("POST /branches/api/reset", json!({"key": "k"})).0
+        ),
+        (400, 200)
+    );
+    assert_eq!(rows(created["url"].as_str().expect("a URL")).await, "1");
+    let label = async || {
+        run(&main, "security label for anon on column t.\"<i>name</i>\" is 'MASKED WITH VALUE NULL'").await
+    };
+    browser::masks_and_compares(&format!("http://127.0.0.1:{}/", cluster.port() + 40), label).await;
     cluster.stop();
 }
 

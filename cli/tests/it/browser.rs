@@ -146,6 +146,35 @@ pub(crate) async fn manages_branches(url: &str, statement: &str) {
     browser.reads(&["Storage nodes", "6 of 6"]).await;
 }
 
+/// Masks the volume `main`, whose column `<i>name</i>` needs the label that `label` sets, and compares it with the older branch `api`.
+pub(crate) async fn masks_and_compares(url: &str, label: impl AsyncFn()) {
+    let Some(browser) = Browser::open().await else { return };
+    browser.resize(DESK).await;
+    browser.call("/url", json!({"url": url})).await;
+    browser.reads(&["Top statements and waits of main", ", masked"]).await;
+    let click = async |selector: &str| browser.act_on(selector, "click", json!({})).await;
+    click("#contents [value=masked]").await;
+    click("#dry-run").await;
+    browser.reads(&["Dry run of masking main", "public.t.\"<i>name</i>\"", "needs a label"]).await;
+    label().await;
+    click("#compared [value=api]").await;
+    click("#compare button").await;
+    browser
+        .reads(&["The schema of api compared with main", "security label: MASKED WITH VALUE NULL → none"])
+        .await;
+    browser.act_on("#name", "value", json!({"text": "by-mouse"})).await;
+    click("#create button").await;
+    browser
+        .reads(&[
+            "Created by-mouse with 1 row",
+            "shown only now: postgresql://postgres:",
+            "waits of by-mouse",
+        ])
+        .await;
+    browser.resize(TELEPHONE).await;
+    assert!(!browser.columns().await.1, "nothing sticks out");
+}
+
 /// Goes from the console at `url` to the chart of load, and selects a period without lock waits and one with them, whose blocker
 /// must show `parts`.
 pub(crate) async fn finds_the_blocker(url: &str, parts: &[&str]) {

@@ -9,6 +9,7 @@
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
 //! | [`serving`], [`rolling_upgrade`] | `sextant serve` and `sextant upgrade` |
 //! | [`deploying`] | `sextant deploy plan`, the installation of its files, and `sextant doctor` |
+//! | [`masking`], [`schema_diff`] | masked and schema-only branches; `sextant branch diff` |
 //! | [`status`] | the output of `sextant status` |
 //! | [`health`], [`disasters`] | findings while every process runs; the commands of the manual's page on disasters |
 //! | [`processes`] | health misses routers and replicas that should run, and knows when their certificates expire |
@@ -116,6 +117,7 @@ mod lost_metadata;
 mod manual;
 mod many_groups;
 mod many_processors;
+mod masking;
 mod members;
 mod moving_copies;
 mod observing;
@@ -141,6 +143,7 @@ mod routing;
 mod salvage;
 mod scaling;
 mod scheduled_jobs;
+mod schema_diff;
 mod server_settings;
 mod serving;
 mod status;
