@@ -57,6 +57,8 @@ CREATE FUNCTION anon.dummy_username() RETURNS text PARALLEL SAFE LANGUAGE sql AS
 CREATE FUNCTION anon.dummy_zip_code() RETURNS text PARALLEL SAFE LANGUAGE sql AS $$SELECT anon._fake('postcode')$$;
 CREATE FUNCTION anon.random_zip() RETURNS text PARALLEL SAFE LANGUAGE sql AS $$SELECT anon._fake('postcode')$$;
 CREATE FUNCTION anon.dummy_word() RETURNS text PARALLEL SAFE LANGUAGE sql AS $$SELECT anon._fake('words', 1)$$;
+CREATE FUNCTION anon.dummy_words(r int4range) RETURNS text STRICT PARALLEL SAFE LANGUAGE sql
+    AS $$SELECT anon._fake('words', pg_catalog.random(pg_catalog.lower($1), pg_catalog.upper($1) - 1))$$;
 CREATE FUNCTION anon.dummy_uuidv4() RETURNS uuid PARALLEL SAFE LANGUAGE sql AS $$SELECT anon._fake('uuid')::pg_catalog.uuid$$;
 CREATE FUNCTION anon.random_string(l integer) RETURNS text PARALLEL SAFE LANGUAGE sql AS $$SELECT anon._fake('letters', $1)$$;
 CREATE FUNCTION anon.random_phone(phone_prefix text DEFAULT '0') RETURNS text PARALLEL SAFE LANGUAGE sql
@@ -146,3 +148,17 @@ CREATE FUNCTION anon.partial_email(ov text) RETURNS text IMMUTABLE STRICT PARALL
         || '******' || coalesce(pg_catalog.substring($1, '@.*(\.[^.@]*)$'), '') $$;
 CREATE FUNCTION anon.ternary(condition boolean, then_val anycompatible, else_val anycompatible) RETURNS anycompatible
     IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT CASE WHEN $1 THEN $2 ELSE $3 END';
+
+-- Built-in functions, for rules that were written where Anonymizer does not trust pg_catalog
+
+CREATE FUNCTION anon.concat(text, text) RETURNS text STABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.concat($1, $2)';
+CREATE FUNCTION anon.date_part(text, timestamp) RETURNS double precision IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.date_part($1, $2)';
+CREATE FUNCTION anon.date_trunc(text, timestamp) RETURNS timestamp IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.date_trunc($1, $2)';
+CREATE FUNCTION anon.left(text, integer) RETURNS text IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.left($1, $2)';
+CREATE FUNCTION anon.length(text) RETURNS integer IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.length($1)';
+CREATE FUNCTION anon.lower(text) RETURNS text IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.lower($1)';
+CREATE FUNCTION anon.make_date(integer, integer, integer) RETURNS date IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.make_date($1, $2, $3)';
+CREATE FUNCTION anon.md5(text) RETURNS text IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.md5($1)';
+CREATE FUNCTION anon.right(text, integer) RETURNS text IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.right($1, $2)';
+CREATE FUNCTION anon.substr(text, integer, integer) RETURNS text IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.substr($1, $2, $3)';
+CREATE FUNCTION anon.upper(text) RETURNS text IMMUTABLE PARALLEL SAFE LANGUAGE sql AS 'SELECT pg_catalog.upper($1)';

@@ -17,6 +17,18 @@ fn syntax_error(error: SyntaxError) -> SqlError {
     error.hint.into_iter().fold(converted, SqlError::hint)
 }
 
+/// Applies a rename to a label. One that it does not concern keeps its spelling.
+fn renamed(label: &str, what: Renaming<'_>) -> SqlResult<String> {
+    let mut rule = MaskingRule::parse(label).map_err(syntax_error)?;
+    let Some(before) = rule.expression.as_ref().map(ToString::to_string) else { return Ok(label.to_owned()) };
+    let after = rename(&before, what)?;
+    if after == before {
+        return Ok(label.to_owned());
+    }
+    rule.expression = Some(parse_expression(&after).map_err(syntax_error)?);
+    Ok(rule.to_string())
+}
+
 impl Ddl<'_> {
     pub(super) async fn security_label(&mut self, statement: &SecurityLabel) -> SqlResult<()> {
         self.check_label_provider(statement.provider.as_deref())?;
@@ -78,6 +90,7 @@ impl Ddl<'_> {
         Binder::new(self.db, &ctx, view, &[])?.check_masking_rule(table, column, &rule).map_err(|error| {
             match error.sqlstate {
                 sqlstate::INVALID_SCHEMA if !has_extension => error.hint("Run CREATE EXTENSION anon first."),
+                sqlstate::UNDEFINED_OBJECT => error.hint("A rule must name a type with its schema."),
                 sqlstate::UNDEFINED_FUNCTION => error.hint(
                     "A rule may call the functions of the extension anon, with their schema, and immutable built-in functions. \
                      You might need to add explicit type casts.",
@@ -87,20 +100,32 @@ impl Ddl<'_> {
         })
     }
 
-    /// Applies a rename to the rules of a table's columns. The other rules keep their spelling.
+    /// Gives a table that is about to leave `parent` the labels that it has followed. Its numbers would otherwise lose their rules unnoticed.
+    pub(super) async fn keep_inherited_labels(&mut self, table: &TableInfo, parent: u32) -> SqlResult<()> {
+        let view = self.view();
+        let mut ancestors: Vec<_> = view.table(parent).cloned().into_iter().collect();
+        while let Some(ancestor) = ancestors.pop() {
+            for (n, column) in table.live_columns() {
+                let inherited = ancestor
+                    .column_position(&column.name)
+                    .and_then(|above| view.security_label(ancestor.oid, above));
+                if let Some(label) = inherited.filter(|_| self.view().security_label(table.oid, n).is_none())
+                {
+                    let label = renamed(label, Renaming::Table { from: &ancestor.name, to: &table.name })?;
+                    self.db.catalog.set_security_label(self.txn, (table.oid, n), Some(&label)).await?;
+                }
+            }
+            ancestors.extend(view.parents_of(&ancestor).into_iter().rev());
+        }
+        Ok(())
+    }
+
+    /// Applies a rename to the rules of a table's columns.
     pub(super) async fn rename_in_masking_rules(&mut self, table: u32, what: Renaming<'_>) -> SqlResult<()> {
         let view = self.view();
         for n in 0..view.table(table).map_or(0, |table| table.columns.len()) {
             let Some(label) = view.security_label(table, n) else { continue };
-            let mut rule = MaskingRule::parse(label).map_err(syntax_error)?;
-            let Some(before) = rule.expression.take().map(|expression| expression.to_string()) else {
-                continue;
-            };
-            let after = rename(&before, what)?;
-            if after != before {
-                rule.expression = Some(parse_expression(&after).map_err(syntax_error)?);
-                self.db.catalog.set_security_label(self.txn, (table, n), Some(&rule.to_string())).await?;
-            }
+            self.db.catalog.set_security_label(self.txn, (table, n), Some(&renamed(label, what)?)).await?;
         }
         Ok(())
     }

@@ -115,3 +115,26 @@ async fn a_rule_cannot_run_a_users_code_or_read_beyond_its_row() {
     c.run(&["create role clerk", "grant all on users to clerk", "set role clerk"]).await;
     assert_eq!(c.err(&label("users.email", "NOT MASKED")).await.sqlstate, "42501");
 }
+
+#[tokio::test]
+async fn a_table_that_leaves_its_parent_keeps_the_labels_that_it_followed() {
+    let mut c = with_users().await;
+    c.run(&[
+        "create table pay (id int, card int8) partition by list (id)",
+        "create table middle partition of pay for values in (1) partition by list (id)",
+        "create table leaf partition of middle default",
+        "create table child () inherits (users)",
+        &label("pay.card", "MASKED WITH VALUE pay.id"),
+        &label("pay.id", "MASKED WITH VALUE 1"),
+        &label("middle.id", "NOT MASKED"),
+        &label("users.id", "MASKED WITH VALUE 0"),
+        "alter table middle detach partition leaf",
+        "alter table child no inherit users",
+        "drop table pay, users",
+    ])
+    .await;
+    assert_eq!(
+        c.sql(LABELS).await,
+        "child.id|MASKED WITH VALUE 0\nleaf.card|MASKED WITH VALUE leaf.id\nleaf.id|NOT MASKED"
+    );
+}

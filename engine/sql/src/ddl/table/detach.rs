@@ -203,6 +203,7 @@ impl Ddl<'_> {
             self.lock_with_partitions(key.parent, TableLock::ShareRowExclusive).await?;
         }
         let Some(table) = self.view().table(table.oid).cloned() else { return Ok(()) };
+        self.keep_inherited_labels(&table, parent.oid).await?;
         let changed = TableInfo { partition_of: None, ..(*table).clone() };
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
         self.share_identity_below(table.oid).await

@@ -214,6 +214,7 @@ impl Ddl<'_> {
             let message = format!("relation \"{parent}\" is not a parent of relation \"{table}\"");
             return Err(SqlError::new(sqlstate::UNDEFINED_TABLE, message));
         }
+        self.keep_inherited_labels(&table, found.oid()).await?;
         self.set_parents(&table, inherits).await.map(|_| ())
     }
 
