@@ -6,7 +6,7 @@
 use serde::Serialize;
 use sextant_history::archive::LocalFuture;
 use sextant_history::timeline::is_same_cluster;
-use sextant_meta::{MetaClient, VolumeInfo};
+use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, VolumeId};
 
 use crate::Consent;
@@ -116,6 +116,10 @@ pub fn clone<'a>(
 ) -> LocalFuture<'a, Result<BranchOutput, BranchError>> {
     Box::pin(async move {
         let begin = from.find(&manager.client, place).await?;
+        if manager.client.branch_jobs().await?.get(&begin.name).is_some_and(|found| found.job.is_some()) {
+            let reason = format!("volume \"{}\" is being created; nothing was changed", begin.name);
+            return Err(MetaError::Refused { reason }.into());
+        }
         let (mut id, mut url) = (None, None);
         if !to.is_dry_run {
             let (made, view) = begin.make(&manager.client, &to.name, copying).await?;

@@ -77,6 +77,9 @@ pub(crate) enum BranchVerb {
         at: Option<Moment>,
         #[command(flatten)]
         masking: MaskingRun,
+        /// For a masked or schema-only branch: give its superusers a new password, and print it in the URL
+        #[arg(long)]
+        new_password: bool,
     },
     /// Set the time after which a branch is deleted
     Expire {
@@ -329,8 +332,9 @@ async fn run_branch_verb(verb: BranchVerb) -> Result<ExitCode, CommandError> {
             let manager = volume.cluster.manager()?;
             volume.report(&manager, &manager.url(&volume.name).await?).await
         }
-        BranchVerb::Reset { branch: Discarded { named, .. }, at, masking } => {
+        BranchVerb::Reset { branch: Discarded { named, .. }, at, masking, new_password } => {
             let (manager, mut options) = (named.cluster.manager()?, masking.options());
+            options.has_new_password = new_password;
             let reset = with_progress(named.cluster.ask.output == Output::Json, async |control| {
                 options.control = control;
                 manager.reset_with_options(&named.name, at, &options).await

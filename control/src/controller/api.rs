@@ -259,6 +259,8 @@ struct Reset {
     at: Option<String>,
     key: Option<String>,
     jobs: Option<u16>,
+    #[serde(default)]
+    new_password: bool,
 }
 
 #[derive(Deserialize)]
@@ -386,8 +388,8 @@ async fn delete(client: Admitted, Path(name): Path<String>) -> Response {
 
 async fn reset(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
     let operation = async move |manager: &Manager| {
-        let Reset { at, key, jobs } = parse(&body)?;
-        let options = CopyOptions { key, jobs, ..CopyOptions::default() };
+        let Reset { at, key, jobs, new_password } = parse(&body)?;
+        let options = CopyOptions { key, jobs, has_new_password: new_password, ..CopyOptions::default() };
         manager
             .describe_created(&name, manager.reset_with_options(&name, time(at.as_deref())?, &options).await?)
             .await

@@ -31,6 +31,8 @@ pub struct CopyOptions {
     pub jobs: Option<u16>,
     pub keeps_passwords: bool,
     pub keeps_user_mappings: bool,
+    /// Whether a reset gives the superusers another password than the one with which the branch was created.
+    pub has_new_password: bool,
     pub control: JobControl,
 }
 
@@ -101,7 +103,13 @@ impl CopyOptions {
         mut recipe: Option<Recipe>,
     ) -> Result<Option<Recipe>, ManageError> {
         self.check_masking(recipe.as_ref().is_some_and(|recipe| recipe.is_masked))?;
+        if self.has_new_password && recipe.as_ref().is_none_or(|recipe| recipe.keeps_passwords) {
+            return invalid(format!(
+                "branch \"{name}\" has its parent's passwords, so it cannot get a new one; nothing was changed"
+            ));
+        }
         if let Some(recipe) = &mut recipe {
+            recipe.password_verifier.take_if(|_| self.has_new_password);
             if recipe.has_key && self.key.is_none() {
                 return invalid(format!(
                     "branch \"{name}\" was masked with a key of yours, which is not stored; nothing was changed. Give it again with \
@@ -132,17 +140,32 @@ impl CopyOptions {
         }
     }
 
-    fn request(&self, recipe: &Recipe, source: &str, target: Option<&str>) -> Result<Value, ManageError> {
-        let key = self.key.clone().map_or_else(random_secret, Ok)?;
-        let masking = json!({ "key": key, "keeps_unlabelled": recipe.keeps_unlabelled, "jobs": self.jobs.unwrap_or(JOBS_DEFAULT) });
+    fn request(&self, recipe: &Recipe, urls: &Urls) -> Result<Value, ManageError> {
+        let masking = json!({
+            "present": urls.present,
+            "key": self.key.clone().map_or_else(random_secret, Ok)?,
+            "keeps_unlabelled": recipe.keeps_unlabelled,
+            "jobs": self.jobs.unwrap_or(JOBS_DEFAULT),
+        });
         Ok(json!({ "copy": {
-            "source": source,
-            "target": target,
+            "source": urls.source,
+            "target": urls.target,
+            "has_job_password": urls.is_target_locked,
             "masking": recipe.is_masked.then_some(masking),
             "password_verifier": recipe.password_verifier,
             "keeps_user_mappings": recipe.keeps_user_mappings,
         }}))
     }
+}
+
+/// The volumes that a copy connects to.
+#[derive(Default)]
+struct Urls {
+    source: String,
+    /// The parent as it is now, whose rules also apply to a past source.
+    present: Option<String>,
+    target: Option<String>,
+    is_target_locked: bool,
 }
 
 fn texts<'a>(report: &'a Value, field: &str) -> Vec<&'a str> {
@@ -154,6 +177,13 @@ fn not_masked(why: &str) -> ManageError {
 }
 
 impl Job<'_> {
+    async fn clone_for_masking(&self, parent: &VolumeInfo, at: Option<Moment>) -> Result<Urls, ManageError> {
+        let clone = async |at| self.hidden_clone(parent, at).await?.ok_or_else(upgrade_unfinished);
+        let source = clone(at).await?;
+        let present = if at.is_some() { Some(clone(None).await?) } else { None };
+        Ok(Urls { source, present, ..Urls::default() })
+    }
+
     /// Creates the reserved volume `name`, and fills it from `parent`.
     pub(super) async fn fill(
         &self,
@@ -163,26 +193,27 @@ impl Job<'_> {
         options: &CopyOptions,
     ) -> Result<Filled, ManageError> {
         let (manager, router) = (self.manager, &self.controller.url);
-        let target = match self.lock(name, id, Some(recipe.clone())).await? {
-            Some(url) => url,
-            None if recipe.is_masked => return Err(upgrade_unfinished()),
-            None => {
-                manager.notices.send(
-                    "until the upgrade is finished, clients can connect to a branch that is being created",
-                );
-                url::as_first_superuser(router, name, &manager.notices).await
+        let locked = self.lock(name, id, Some(recipe.clone())).await?;
+        let mut urls = match recipe.is_masked {
+            true => self.clone_for_masking(parent, at).await?,
+            false => Urls { source: self.direct_url(parent, at).await?, ..Urls::default() },
+        };
+        (urls.is_target_locked, urls.target) = (locked.is_some(), locked);
+        if !urls.is_target_locked {
+            if recipe.is_masked {
+                return Err(upgrade_unfinished());
             }
-        };
-        let source = match recipe.is_masked {
-            true => self.hidden_clone(parent, at).await?.ok_or_else(upgrade_unfinished)?,
-            false => self.direct_url(parent, at).await?,
-        };
+            manager
+                .notices
+                .send("until the upgrade is finished, clients can connect to a branch that is being created");
+            urls.target = Some(url::as_first_superuser(router, name, &manager.notices).await);
+        }
         manager.create_empty(name, Some(parent)).await?;
         let needs_password = !recipe.keeps_passwords && recipe.password_verifier.is_none();
         let password = needs_password.then(Password::generate).transpose()?;
         recipe.password_verifier =
             password.as_ref().map(|new| new.verifier.clone()).or(recipe.password_verifier);
-        let report = self.work(&options.request(&recipe, &source, Some(&target))?).await;
+        let report = self.work(&options.request(&recipe, &urls)?).await;
         let report = report
             .map_err(|why| if recipe.is_masked { not_masked(&why) } else { ManageError::Schema(why) })?;
         let mut problems = texts(&report, "problems");
@@ -237,11 +268,8 @@ impl Manager {
                 return invalid("only a masked branch has a dry run");
             };
             let plan = async |job: &Job<'_>| {
-                let source = job
-                    .hidden_clone(&self.ready_volume(parent).await?, at)
-                    .await?
-                    .ok_or_else(upgrade_unfinished)?;
-                job.work(&options.request(&recipe, &source, None)?).await.map_err(|why| not_masked(&why))
+                let urls = job.clone_for_masking(&self.ready_volume(parent).await?, at).await?;
+                job.work(&options.request(&recipe, &urls)?).await.map_err(|why| not_masked(&why))
             };
             self.with_job(&options.control, plan).await
         })

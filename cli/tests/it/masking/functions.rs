@@ -18,6 +18,7 @@ async fn a_pseudonym_depends_on_its_seed_its_salt_and_the_key() {
         "anon.hash('Bob'::public.citext) = anon.hash('bob'::varchar)",
         "anon.pseudo_email('bob', 'salt') <> anon.pseudo_email('bob')",
         "anon.pseudo_city(null::int) is null and anon.pseudo_xor(null) is null",
+        "anon.concat(anon.upper(anon.left('ab', 1)), anon.make_date(2000, 1, 2)::text) = 'A2000-01-02' and anon.dummy_words('[2,2]') ~ '^[a-z]+ [a-z]+$'",
         "anon.pseudo_xor(anon.pseudo_xor(-7)) = -7",
         "anon.digest('a', 'b', 'md5') = md5('ab')",
         "anon.partial('abcdefgh', 1, 'xx', 3) = 'axxfgh' and anon.partial_email('carol@mail.co.uk') = 'ca******@ma******.uk'",

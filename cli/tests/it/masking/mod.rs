@@ -4,11 +4,13 @@
 //! | --- | --- |
 //! | here | what a branch gets and does not get, and the guide |
 //! | `functions` | the functions of the extension |
+//! | `kept` | the kept data folder of format 32 |
 //! | `markers` | searches all that is stored of a branch for planted values |
 //! | `failures` | jobs that fail or are killed, while clients try to connect |
 
 mod failures;
 mod functions;
+mod kept;
 mod markers;
 
 use serde_json::Value;
@@ -61,7 +63,9 @@ const SHOP: &str = "create type tier as enum ('basic', 'gold');
     insert into orders (buyer, contact, region, cents) select id, case when id % 2 = 0 then email end, 'secret', id from users;
     insert into old_notes values ('secret', 'public'); insert into nothing default values;
     create materialized view names as select distinct name from users;
-    create index on users (lower(name));
+    create function same(text) returns text immutable language sql as 'select $1';
+    create function calls_same(text) returns text immutable language plpgsql as 'begin return same($1); end';
+    create index on users (calls_same(name)); alter table users add check (calls_same(name) <> '');
     create role clerk; grant select on users to clerk;
     alter table users enable row level security, force row level security; create policy none on users using (false);
     create function refuse() returns trigger language plpgsql as $$ begin raise 'a trigger fired'; end $$;
@@ -195,6 +199,9 @@ async fn secrets_are_copied_only_on_request_and_the_superuser_gets_a_new_passwor
             assert!(tokio_postgres::connect(&wrong, tokio_postgres::NoTls).await.is_err(), "{wrong}");
         }
     }
+    let renewed = create("branch reset masked --new-password");
+    assert!(renewed.starts_with("postgresql://postgres:"), "{renewed}");
+    connect(&renewed).await;
     let url = create("branch create whole --schema-only --keep-passwords --keep-user-mappings");
     check(
         &connect(&url.replace("postgres@", "postgres:parent@")).await,
@@ -206,6 +213,42 @@ async fn secrets_are_copied_only_on_request_and_the_superuser_gets_a_new_passwor
         status.code() == Some(1) && printed.contains("USER MAPPING") && printed.contains("(not shown)"),
         "{printed}"
     );
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_present_rules_mask_a_past_state_and_a_dry_run_tries_them() {
+    let sql = "drop extension anon; create table pay (id int2, card int8, holder varchar(9) unique);
+        insert into pay select n, 4111, 'secret' || n from generate_series(1, 999) n";
+    let Some((mut cluster, main)) = with_parent(&[], sql).await else { return };
+    let at = text(&main, "select clock_timestamp()").await.replace(' ', "T");
+    run(
+        &main,
+        "create extension anon; alter table pay rename card to number; alter table pay rename to payments",
+    )
+    .await;
+    let rules = "payments.id MASKED WITH FUNCTION anon.pseudo_shift(id)
+        payments.holder MASKED WITH FUNCTION anon.pseudo_email(holder)";
+    run(&main, &labels(rules)).await;
+    let problems =
+        cluster.json(&["branch", "create", "past", "--masked", "--dry-run"])["problems"].to_string();
+    assert!(
+        problems.contains("payments.id failed with SQLSTATE 22003")
+            && problems.contains("violate the unique key"),
+        "{problems}"
+    );
+    let rules = "payments.id NOT MASKED
+        payments.number MASKED WITH VALUE number % 10
+        payments.holder MASKED WITH FUNCTION anon.hash(holder)";
+    run(&main, &(labels(rules) + "delete from payments")).await;
+    let past = connect(&done(&cluster, &format!("branch create past --masked --at {at}"))).await;
+    check(
+        &past,
+        &[("select count(*), max(card), count(*) filter (where holder like 'secret%') from pay", "999|1|0")],
+    )
+    .await;
+    assert_eq!(volumes(&cluster), "main past");
     cluster.stop();
 }
 

@@ -16,10 +16,12 @@ const COLUMNS: &str = "WITH RECURSIVE domains (oid, base, typmod) AS (
         SELECT oid, typbasetype, typtypmod FROM pg_type WHERE typtype = 'd'
         UNION ALL SELECT d.oid, t.typbasetype, greatest(d.typmod, t.typtypmod) FROM domains d JOIN pg_type t ON t.oid = d.base WHERE t.typtype = 'd'
     )
-    SELECT a.attrelid, a.attname, a.attgenerated <> '', a.attnotnull, t.typcategory, format_type(t.oid, coalesce(d.typmod, a.atttypmod)), l.label
+    SELECT a.attrelid, a.attname, pg_get_expr(g.adbin, g.adrelid), a.attnotnull, t.typcategory,
+        format_type(t.oid, coalesce(d.typmod, a.atttypmod)), l.label, a.attnum
     FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid
     LEFT JOIN domains d ON d.oid = a.atttypid AND d.base NOT IN (SELECT oid FROM domains)
     JOIN pg_type t ON t.oid = coalesce(d.base, a.atttypid)
+    LEFT JOIN pg_attrdef g ON a.attgenerated <> '' AND g.adrelid = a.attrelid AND g.adnum = a.attnum
     LEFT JOIN pg_seclabel l ON l.classoid = 'pg_class'::regclass AND l.objoid = a.attrelid AND l.objsubid = a.attnum
     WHERE c.oid >= 16384 AND c.relkind IN ('r', 'p') AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attrelid, a.attnum";
 
@@ -79,7 +81,9 @@ pub(super) struct Partitioning {
 #[derive(Debug, Default)]
 pub(super) struct Column {
     pub(super) name: String,
-    pub(super) is_generated: bool,
+    pub(super) number: u32,
+    /// For a generated column, the columns from which it is computed.
+    pub(super) generated_from: Option<BTreeSet<String>>,
     pub(super) is_not_null: bool,
     /// The `typcategory` of the type, or of a domain's base type.
     pub(super) category: String,
@@ -161,7 +165,10 @@ impl Server {
         add(self.query(COLUMNS).await?, |table, row| {
             table.columns.push(Column {
                 name: row.text(1).to_owned(),
-                is_generated: row.flag(2),
+                number: oid(row, 7),
+                generated_from: row
+                    .get(2)
+                    .map(|sql| Rule::of_expression(sql).map(|of| of.columns).unwrap_or_default()),
                 is_not_null: row.flag(3),
                 category: row.text(4).to_owned(),
                 base_type: row.text(5).to_owned(),

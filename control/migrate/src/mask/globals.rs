@@ -88,6 +88,16 @@ pub(super) async fn make_room(source: &mut Server, mut target: Server, wanted: &
     Ok(scratch)
 }
 
+/// Removes what [`make_room`] has created, and returns a session in another database.
+pub(super) async fn drop_scratch(scratch: Server, databases: &[&str]) -> Result<Server> {
+    let mut target = scratch.other_database(databases.first().unwrap_or(&"template1")).await?;
+    scratch.close().await;
+    if target.databases().await?.iter().any(|name| name == SCRATCH) {
+        target.query(&format!("DROP DATABASE {SCRATCH} WITH (FORCE)")).await?;
+    }
+    Ok(target)
+}
+
 /// Runs the entries of a dump that create a database and set its properties, and returns the others.
 pub(super) async fn create_database(target: &mut Server, name: &str, dump: Vec<Entry>) -> Result<Vec<Entry>> {
     let exists = target.databases().await?.iter().any(|known| known == name);
@@ -143,18 +153,8 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// Removes what [`make_room`] has created, and sets the new password. Without one, the branch would admit everyone.
-    pub(super) async fn finish_globals(
-        &self,
-        source: &mut Server,
-        scratch: Server,
-        databases: &[&str],
-    ) -> Result<()> {
-        let mut target = scratch.other_database(databases.first().unwrap_or(&"template1")).await?;
-        scratch.close().await;
-        if target.databases().await?.iter().any(|name| name == SCRATCH) {
-            target.query(&format!("DROP DATABASE {SCRATCH} WITH (FORCE)")).await?;
-        }
+    /// Gives the new password to the superusers that have one in the source. Without it, the branch would admit everyone.
+    pub(super) async fn set_password(&self, source: &mut Server, target: &mut Server) -> Result<()> {
         if let Some(verifier) = &self.request.password_verifier {
             let sql = "SELECT rolname FROM pg_authid WHERE rolsuper AND rolpassword IS NOT NULL ORDER BY NOT rolcanlogin, oid";
             let superusers = source.column(sql).await?;
@@ -169,7 +169,6 @@ impl Job<'_> {
             }
             self.report.borrow_mut().superusers = superusers;
         }
-        target.close().await;
         Ok(())
     }
 }

@@ -1,7 +1,7 @@
 //! Keeps foreign and unique keys valid: a referencing column gets the fate of the referenced one, and a rule that would break a key
 //! is a problem.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::facts::ForeignKey;
 use super::plan::{Fate, KeptBecause, Origin, Place, Plan};
@@ -14,10 +14,16 @@ struct Link<'a> {
     referenced: Place,
 }
 
-fn links<'a>(keys: &'a [ForeignKey], children: &BTreeMap<u32, Vec<u32>>) -> Vec<Link<'a>> {
-    let mut all = Vec::new();
-    for key in keys {
-        let mut tables = vec![key.table];
+/// Returns the links of each key in the tree of tables below the one that `top` gives for the key's own.
+fn links<'a>(
+    keys: &'a [ForeignKey],
+    children: &BTreeMap<u32, Vec<u32>>,
+    top: impl Fn(u32) -> u32,
+) -> Vec<Link<'a>> {
+    let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
+    // The partitions of one table often have the same key each.
+    for key in keys.iter().filter(|key| seen.insert((top(key.table), key.referenced, &key.columns))) {
+        let mut tables = vec![top(key.table)];
         while let Some(table) = tables.pop() {
             tables.extend(children.get(&table).into_iter().flatten());
             all.extend(key.columns.iter().map(|(own, referenced)| Link {
@@ -37,6 +43,19 @@ impl Plan {
             table.parents.iter().for_each(|parent| children.entry(*parent).or_default().push(*oid));
         }
         children
+    }
+
+    fn root_of(&self, table: u32) -> u32 {
+        let parent = |oid: &u32| {
+            self.facts.tables.get(oid).filter(|table| table.is_partition)?.parents.first().copied()
+        };
+        std::iter::successors(Some(table), parent).last().unwrap_or(table)
+    }
+
+    /// Whether a column is generated from one that is masked.
+    fn is_computed_from_masked(&self, place: &Place) -> bool {
+        let inputs = self.column(place).and_then(|column| column.generated_from.as_ref());
+        inputs.into_iter().flatten().any(|name| self.rule(place.0, name).is_some())
     }
 
     /// Returns the rule with which a referencing column gets the values of the masked column that it references, or why there is none.
@@ -77,11 +96,16 @@ impl Plan {
 
     /// Passes fates along chains of foreign keys. Rules go first, because a number counts as kept only if it gets none.
     pub(super) fn follow_foreign_keys(&mut self) {
-        let links = links(&self.facts.foreign_keys, &self.children());
-        for masks in [true, false] {
+        let (keys, children) = (&self.facts.foreign_keys, self.children());
+        let direct = links(keys, &children, |table| table);
+        // A key on one partition says what the column means in the others too, unless they have their own.
+        let declared: BTreeSet<&Place> = direct.iter().map(|link| &link.own).collect();
+        let mut implied = links(keys, &children, |table| self.root_of(table));
+        implied.retain(|link| !declared.contains(&link.own));
+        for (masks, implied) in [(true, &implied[..]), (false, &[])] {
             let mut has_changed = true;
             while std::mem::take(&mut has_changed) {
-                for link in &links {
+                for link in direct.iter().chain(implied) {
                     if let Some(fate) = self.inherited(link, masks) {
                         self.fates.insert(link.own.clone(), fate);
                         has_changed = true;
@@ -92,7 +116,7 @@ impl Plan {
     }
 
     pub(super) fn check_foreign_keys(&mut self) {
-        let links = links(&self.facts.foreign_keys, &self.children());
+        let links = links(&self.facts.foreign_keys, &self.children(), |table| table);
         let own = links.iter().filter(|link| link.own.0 == link.key.table || !self.is_like_parent(&link.own));
         let problems: Vec<String> = own.filter_map(|link| self.problem_of(link)).collect();
         self.problems.extend(problems);
@@ -100,6 +124,7 @@ impl Plan {
 
     fn problem_of(&self, Link { key, own, referenced }: &Link<'_>) -> Option<String> {
         let (own_rule, name) = (self.rule(own.0, &own.1), &key.name);
+        let is_left_behind = self.is_computed_from_masked(referenced) && !self.is_computed_from_masked(own);
         let (own, fate, referenced) =
             (self.name_of(own), self.fates.get(referenced)?, self.name_of(referenced));
         match (fate, own_rule) {
@@ -115,6 +140,10 @@ impl Plan {
                      anon.pseudo_email and anon.hash do"
                 )),
             },
+            (Fate::Generated, None) if is_left_behind => Some(format!(
+                "{own} references {referenced} in the foreign key {name}, and that column is generated from a masked one. Give it a \
+                 rule with the same results, or NULL"
+            )),
             (Fate::Kept(_), Some(rule)) if !rule.is_constant() => Some(format!(
                 "{own} is masked, but the foreign key {name} references {referenced}, which is not. Put the rule on that column instead"
             )),

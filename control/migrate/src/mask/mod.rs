@@ -6,6 +6,8 @@
 //! | `facts` | reads the tables, labels and keys of a database |
 //! | `rule` | a masking rule's expression |
 //! | `plan`, `keys` | decide the fate of each column, so that foreign and unique keys still hold |
+//! | `past` | applies the present rules to a past state |
+//! | `sample` | tries the rules on some rows, in a dry run |
 //! | `report` | describes the plan, and what is not copied |
 //! | `globals` | creates the roles and the databases |
 //! | `schema` | dumps and restores a database's schema |
@@ -19,10 +21,12 @@ mod facts;
 mod globals;
 mod keys;
 mod parallel;
+mod past;
 mod plan;
 mod report;
 mod rows;
 mod rule;
+mod sample;
 mod schema;
 #[cfg(test)]
 mod tests;
@@ -52,11 +56,15 @@ pub(crate) struct CopyRequest {
     /// The verifier that replaces the passwords of superusers, or `None` to copy all passwords.
     password_verifier: Option<String>,
     keeps_user_mappings: bool,
+    /// Whether the job logs in to the target with a password of its own, which those of roles do not affect.
+    has_job_password: bool,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Masking {
+    /// If the source is a past state, the URL of a clone of the present one.
+    present: Option<String>,
     /// The key of the pseudonyms.
     key: String,
     keeps_unlabelled: bool,
@@ -88,18 +96,26 @@ pub(crate) async fn copy<'a>(request: &'a CopyRequest, progress: &'a mut dyn Pro
         let plan = job.plan(&source, &name).await?;
         databases.push((name, plan));
     }
-    job.note_closed_databases(&mut source).await?;
+    job.note_global_omissions(&mut source).await?;
     let has_problems = !job.report.borrow().problems.is_empty();
     if let Some(url) = request.target.as_ref().filter(|_| !has_problems) {
         let mut target = globals::open_with_version(url, version).await?;
         job.show("creating the roles");
         job.copy_roles(&source, &mut target).await?;
+        // The password comes before all contents, because any point of the volume's history can be restored.
+        if request.has_job_password {
+            job.set_password(&mut source, &mut target).await?;
+        }
         let names: Vec<&str> = databases.iter().map(|(name, _)| name.as_str()).collect();
         let mut target = globals::make_room(&mut source, target, &names).await?;
         for (name, plan) in &databases {
             job.copy_database(&source, &mut target, name, plan.as_ref()).await?;
         }
-        job.finish_globals(&mut source, target, &names).await?;
+        let mut target = globals::drop_scratch(target, &names).await?;
+        if !request.has_job_password {
+            job.set_password(&mut source, &mut target).await?;
+        }
+        target.close().await;
     }
     source.close().await;
     Ok(job.report.into_inner())
@@ -125,8 +141,19 @@ impl Job<'_> {
         let Some(masking) = &self.request.masking else { return Ok(None) };
         let mut source = source.other_database(database).await?;
         source.roll_back_prepared().await?;
-        let mut plan = Plan::new(source.masking_facts().await?, masking.keeps_unlabelled);
+        let mut present = None;
+        if let Some(url) = &masking.present {
+            let mut server = Server::open("the parent", url).await?;
+            present = past::present_plan(&mut source, &mut server).await?;
+            server.close().await;
+        }
+        let mut facts = source.masking_facts().await?;
+        present.iter().for_each(|present| facts.adopt(present));
+        let mut plan = Plan::new(facts, masking.keeps_unlabelled);
         plan.check_rules(&mut source).await?;
+        if self.request.target.is_none() && plan.problems.is_empty() {
+            plan.try_rules(&mut source).await?;
+        }
         self.report.borrow_mut().add(database, &plan);
         self.note_omissions(&mut source, database).await?;
         source.close().await;

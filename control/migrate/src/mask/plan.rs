@@ -65,7 +65,7 @@ impl Table {
 
     /// Returns the columns that are copied.
     pub(super) fn stored_columns(&self) -> impl Iterator<Item = &Column> {
-        self.columns.iter().filter(|column| !column.is_generated)
+        self.columns.iter().filter(|column| column.generated_from.is_none())
     }
 }
 
@@ -85,7 +85,7 @@ impl Plan {
                         .insert(format!("the label of {} is not valid: {why}", plan.name_of(&place)));
                 }
                 let fate = match labelled.unwrap_or_default() {
-                    _ if column.is_generated => Fate::Generated,
+                    _ if column.generated_from.is_some() => Fate::Generated,
                     Some(fate) => fate,
                     None if table.is_of_postgis => Fate::Kept(KeptBecause::Extension),
                     None if matches!(column.category.as_str(), "B" | "E" | "N") => {

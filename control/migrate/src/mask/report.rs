@@ -117,7 +117,13 @@ impl Job<'_> {
         Ok(())
     }
 
-    pub(super) async fn note_closed_databases(&self, source: &mut Server) -> Result<()> {
+    pub(super) async fn note_global_omissions(&self, source: &mut Server) -> Result<()> {
+        if source
+            .is_true("EXISTS (SELECT FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole = 0)")
+            .await?
+        {
+            self.note("The settings of ALTER ROLE ALL are not copied".to_owned());
+        }
         for name in source
             .column("SELECT datname FROM pg_database WHERE NOT datallowconn AND datname <> 'template0'")
             .await?

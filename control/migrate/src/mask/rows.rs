@@ -68,9 +68,13 @@ async fn source_failure(
             }
         }
     }
-    MigrateError::Refused(format!(
+    MigrateError::Refused(failure_of_rule(&what, code))
+}
+
+pub(super) fn failure_of_rule(what: &str, code: &str) -> String {
+    format!(
         "{what} failed with SQLSTATE {code}. The message is withheld, because it may quote a value; the same query on the parent shows it"
-    ))
+    )
 }
 
 impl Job<'_> {
@@ -88,7 +92,9 @@ impl Job<'_> {
             // As a startup option, the key is in no statement that could be logged.
             let mut source = source.with_settings(database, &[("anon.salt", &masking.key)]).await?;
             source.query("SET default_transaction_read_only = on").await?;
-            Ok([source, self.connect(target, database).await?])
+            let mut target = self.connect(target, database).await?;
+            target.use_search_path_of_database().await?;
+            Ok([source, target])
         };
         let on_rows = |rows: u64| {
             self.report.borrow_mut().rows += rows;

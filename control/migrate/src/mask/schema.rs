@@ -14,6 +14,8 @@ use crate::server::Server;
 
 /// The versions that a session can report.
 const VERSIONS: [u32; 3] = [18, 17, 15];
+/// The SQLSTATEs for an undefined function, table and type.
+const NAME_NOT_FOUND: [&str; 3] = ["42883", "42P01", "42704"];
 /// The entries that hold data of the source.
 const DATA: [&str; 2] = ["STATISTICS DATA", "BLOB METADATA"];
 
@@ -72,8 +74,25 @@ pub(super) fn not_created(object: &str, error: &MigrateError) -> MigrateError {
     MigrateError::Refused(format!("cannot copy {object}: {error}{advice}"))
 }
 
+impl Server {
+    /// Lets the bodies of users' functions find what they name without a schema, as in the sessions of the application.
+    pub(super) async fn use_search_path_of_database(&mut self) -> Result<()> {
+        let sql = "SELECT set_config('search_path', concat_ws(', ', (
+            SELECT substr(setting, length('search_path=') + 1) FROM pg_db_role_setting s, pg_database d, unnest(s.setconfig) setting
+            WHERE d.oid = s.setdatabase AND d.datname = current_database() AND s.setrole = 0 AND starts_with(setting, 'search_path=')
+        ), 'public'), false)";
+        self.query(sql).await.map(drop)
+    }
+}
+
+/// Runs an entry with the empty search path for which it was written. If a name is not found then, a function's body may need the path.
 async fn run(target: &mut Server, entry: &Entry) -> Result<()> {
-    let outcome = target.query(&entry.definition.sql).await;
+    let mut outcome = target.query(&entry.definition.sql).await;
+    if outcome.as_ref().is_err_and(|error| NAME_NOT_FOUND.iter().any(|code| error.has_code(code))) {
+        target.use_search_path_of_database().await?;
+        outcome = target.query(&entry.definition.sql).await;
+        target.query("SET search_path = ''").await?;
+    }
     outcome.map(drop).map_err(|error| not_created(&entry.definition.object, &error))
 }
 
@@ -130,14 +149,20 @@ impl Job<'_> {
         let (indexes, rest): (Vec<Entry>, Vec<Entry>) = entries.into_iter().partition(is_index);
         let (views, rest): (Vec<Entry>, Vec<Entry>) =
             rest.into_iter().partition(|entry| entry.kind == "MATERIALIZED VIEW DATA");
-        let (open, begun) =
-            (async || Ok([self.connect(target, target.options.database()).await?]), Cell::new(0));
+        let (open, begun) = (
+            async || Ok::<_, MigrateError>([self.connect(target, target.options.database()).await?]),
+            Cell::new(0),
+        );
         let create = async |[target]: &mut [Server; 1], entry: &Entry| {
             begun.set(begun.get() + 1);
             self.show(&format!("creating index {} of {}", begun.get(), indexes.len()));
             run(target, entry).await
         };
         parallel::for_each(&indexes, jobs, &open, create).await?;
+        let open_with_path = async || {
+            let [mut target] = open().await?;
+            target.use_search_path_of_database().await.map(|()| [target])
+        };
         // ANALYZE of a partitioned table includes its partitions.
         let tables: Vec<&str> = plan
             .facts
@@ -150,12 +175,13 @@ impl Job<'_> {
             self.show(&format!("analyzing {name}"));
             target.query(&format!("ANALYZE {name}")).await.map(drop)
         };
-        parallel::for_each(&tables, jobs, &open, analyze).await?;
+        parallel::for_each(&tables, jobs, open_with_path, analyze).await?;
         self.restore(target, &rest).await?;
         self.refresh_views(target, &views).await
     }
 
     async fn refresh_views(&self, target: &mut Server, views: &[Entry]) -> Result<()> {
+        target.use_search_path_of_database().await?;
         for view in views {
             let name = view.definition.object.trim_start_matches(&view.kind).trim_start();
             self.show(&format!("refreshing {name}"));
@@ -167,6 +193,7 @@ impl Job<'_> {
             }
             target.query("COMMIT").await?;
         }
+        target.query("SET search_path = ''").await?;
         let populated =
             "SELECT format('ANALYZE %I.%I', schemaname, matviewname) FROM pg_matviews WHERE ispopulated";
         for statement in target.column(populated).await? {

@@ -123,3 +123,31 @@ fn a_partition_follows_its_parent_and_is_routed_again_if_the_key_is_masked() {
     );
     assert_eq!(with_key("a")[1], "COPY t1 (n, a) FROM STDIN");
 }
+
+#[test]
+fn a_key_on_one_partition_masks_the_others_too() {
+    let mut tables = [
+        table(1, &["a int MASKED WITH FUNCTION anon.pseudo_xor(a)"]),
+        table(2, &["b int"]),
+        table(3, &["b int"]),
+        table(4, &["b int"]),
+    ];
+    for (_, partition) in &mut tables[2..] {
+        (partition.parents, partition.is_partition) = (vec![2], true);
+    }
+    let key = ForeignKey {
+        name: "fk".to_owned(),
+        table: 3,
+        referenced: 1,
+        columns: vec![("b".to_owned(), "a".to_owned())],
+    };
+    let plan = Plan::new(Facts { tables: tables.into(), foreign_keys: vec![key], ..Facts::default() }, false);
+    assert!(plan.problems.is_empty() && (2..=4).all(|oid| plan.rule(oid, "b").is_some()), "{plan:?}");
+}
+
+#[test]
+fn a_key_to_a_column_that_is_generated_from_a_masked_one_needs_a_rule() {
+    let mut facts = chain(&[&["b int"], &["a int", "c int MASKED WITH VALUE 0"]]).facts;
+    facts.tables.get_mut(&2).unwrap().columns[0].generated_from = Some(["c".to_owned()].into());
+    has_problem(&Plan::new(facts, true), "generated from a masked one");
+}

@@ -28,6 +28,7 @@ const OWN_OBJECTS: &str = "SELECT 'pg_trigger'::regclass::oid, oid FROM pg_trigg
 /// Returns the error among the messages of `pg_dump --verbose`.
 pub(crate) fn complaint(messages: &str) -> String {
     let error = messages.split_once(": error: ").map_or(messages, |(_, error)| error);
+    let error = error.split_once("\npg_dump: detail: Query was:").map_or(error, |(error, _)| error);
     format!("{:.500}", error.trim().replace('\n', "; "))
 }
 
