@@ -70,7 +70,16 @@ impl Generator {
     }
 
     fn words(&mut self, count: usize) -> String {
-        self.joined(count, " ", |generator| generator.pick(NOUNS).to_owned())
+        (0..count).map(|_| self.pick(NOUNS)).collect::<Vec<_>>().join(" ")
+    }
+
+    fn characters(&mut self, count: usize) -> String {
+        let mut text = String::with_capacity(count);
+        while text.len() < count {
+            text.extend([self.pick(NOUNS), " "]);
+        }
+        text.truncate(count);
+        text
     }
 
     fn sentence(&mut self) -> String {
@@ -147,7 +156,7 @@ impl Generator {
             "offset" => ((1 << 28) + self.below(1 << 28)).to_string(),
             "digits" => self.string(DIGITS, size),
             "letters" => self.string(LETTERS, size),
-            "characters" => self.words(size / 3 + 1).chars().take(size).collect(),
+            "characters" => self.characters(size),
             "words" => self.words(size),
             "paragraphs" => self.joined(size, "\n\n", |one| one.joined(4, " ", Generator::sentence)),
             _ => return Err(invalid(format!("\"{kind}\" is not a kind of value"))),

@@ -62,7 +62,7 @@ pub(super) const COUNTRIES: &[(&str, &str)] = &[
     ("UY", "Uruguay"), ("VN", "Vietnam"), ("ZA", "South Africa"),
 ];
 
-/// Each has at least three letters.
+/// They are ASCII, so that a text can be cut anywhere.
 #[rustfmt::skip]
 pub(super) const NOUNS: &[&str] = &[
     "acorn", "amber", "anchor", "apple", "arch", "ash", "aspen", "autumn", "badge", "barley", "basin", "bay",
