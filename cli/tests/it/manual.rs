@@ -10,6 +10,11 @@ const RELEASED: &[&str] = &[
     "docs/security.md",
     // The notes that Helm prints.
     "docs/kubernetes.md#upgrading",
+    "docs/operations/kubernetes.md#upgrading",
+    // The engine's messages in 0.5.0.
+    "docs/operations/backup.md",
+    "docs/operations/security.md",
+    "docs/reference/configuration.md",
     // The alerts' runbooks.
     "docs/operations.md#a-certificate-ends-soon",
     "docs/operations.md#a-disk-is-full-or-fills-up",
@@ -26,10 +31,13 @@ const RELEASED: &[&str] = &[
     "docs/operations.md#damage-is-not-repaired",
     "docs/operations.md#failovers-repeat",
     "docs/operations.md#few-files-left",
+    "docs/operations.md#health-has-a-finding",
     "docs/operations.md#log-is-held-back",
     "docs/operations.md#logins-fail",
     "docs/operations.md#no-metadata-leader",
     "docs/operations.md#no-sql",
+    "docs/operations.md#purge-is-behind",
+    "docs/operations.md#purge-is-held-back",
     "docs/operations.md#the-archive-is-away",
     "docs/operations.md#the-archive-is-behind",
     "docs/operations.md#the-archive-is-damaged",
