@@ -138,20 +138,19 @@ impl WatchedTls {
         let mut replaced = before.replaced.clone();
         replaced.retain(|(_, until)| now < *until);
         replaced.push((before.certificate.clone(), now + RENEWAL_OVERLAP));
-        let tls = match self.files.load(replaced) {
+        match self.files.load(replaced) {
             Ok(tls) => {
+                *self.loaded.write() = (Arc::new(tls), stamps);
                 tracing::info!(file = %self.files.certificate.display(), "certificate reloaded; it applies to new connections");
                 conditions::clear(Kind::Certificate, "clients");
-                Arc::new(tls)
             }
             Err(error) => {
                 tracing::error!("could not reload the certificate; keeping the previous one: {error}");
                 let what = format!("its new certificate files for SQL clients cannot be loaded: {error}");
                 conditions::raise(Kind::Certificate, "clients", what);
-                before
+                *self.loaded.write() = (before, stamps);
             }
-        };
-        *self.loaded.write() = (tls, stamps);
+        }
     }
 }
 

@@ -253,8 +253,8 @@ impl Authenticator {
         if asked && let Some(path) = &self.files.rules {
             match Policy::read(path, &self.ident_file, &self.files) {
                 Ok(policy) => {
-                    tracing::info!(file = %path.display(), "authentication rules reloaded; they apply to new connections");
                     *self.policy.write() = Some(Arc::new(policy));
+                    tracing::info!(file = %path.display(), "authentication rules reloaded; they apply to new connections");
                     self.trail.record_reload("rules read again", Ok(path.display().to_string()));
                 }
                 Err(error) => {
@@ -270,8 +270,8 @@ impl Authenticator {
         {
             match files.load() {
                 Ok(tls) => {
-                    tracing::info!(file = %files.certificate.display(), "certificate reloaded; it applies to new connections");
                     self.set_tls(Some(tls));
+                    tracing::info!(file = %files.certificate.display(), "certificate reloaded; it applies to new connections");
                     let file = files.certificate.display().to_string();
                     self.trail.record_reload("certificate read again", Ok(file));
                 }

@@ -267,10 +267,10 @@ impl ClusterTls {
         }
         match Keys::load(&self.dir) {
             Ok(keys) => {
-                tracing::info!(dir = %self.dir.display(), "cluster certificate reloaded; it applies to new connections");
                 publish_expiry(&keys, &self.dir);
                 conditions::clear(Kind::Certificate, "cluster");
                 *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
+                tracing::info!(dir = %self.dir.display(), "cluster certificate reloaded; it applies to new connections");
             }
             Err(error) => {
                 tracing::error!(
