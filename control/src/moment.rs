@@ -1,12 +1,16 @@
 //! Parses and formats points in time and durations.
 
-use chrono::{DateTime, NaiveDate, NaiveDateTime};
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
 use sextant_history::run::MICROS_PER_SECOND;
 use sextant_meta::MetaClient;
+use sextant_node::utc;
 use sextant_volume::past::{PointError, now_micros, wait_until_by};
 
-/// Accepted timestamp formats, with and without seconds.
-const FORMS: [&str; 4] = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"];
+/// Accepted timestamp formats that have no offset.
+const FORMS: [&str; 5] =
+    ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M", "%Y-%m-%d"];
 
 /// An absolute or relative point in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,8 +41,7 @@ pub(crate) async fn resolve(client: &MetaClient, moment: Option<Moment>) -> Resu
 
 /// Formats Unix time in microseconds as UTC in a form that [`parse`] accepts, omitting a zero fraction.
 pub fn text(micros: u64) -> String {
-    let at = i64::try_from(micros).ok().and_then(DateTime::from_timestamp_micros);
-    at.map_or_else(|| "-".to_owned(), |at| at.format(FORMS[0]).to_string())
+    utc::text(micros)
 }
 
 /// Parses a timestamp such as `2026-12-20 22:15:00`, a date alone, or a relative time such as `10m` (ten minutes ago). A timestamp
@@ -49,23 +52,13 @@ pub fn parse(text: &str) -> Result<Moment, String> {
     if let Some(ago) = ago(text) {
         return Ok(Moment::Ago(ago));
     }
-    let with_offset = || {
-        let spaced = text.replacen(' ', "T", 1).replace(' ', "");
-        let minutes = if has_short_offset(&spaced) { format!("{spaced}:00") } else { spaced };
-        DateTime::parse_from_rfc3339(&minutes).ok().map(|at| at.timestamp_micros())
-    };
-    let without = || FORMS.iter().find_map(|form| NaiveDateTime::parse_from_str(text, form).ok());
-    let day = || NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_hms_opt(0, 0, 0);
-    let micros = with_offset().or_else(|| without().or_else(day).map(|at| at.and_utc().timestamp_micros()));
+    let with_offset = text.replacen(' ', "T", 1).replace(' ', "").parse::<Timestamp>().ok();
+    let without = || FORMS.iter().find_map(|form| DateTime::strptime(form, text).ok());
+    let micros =
+        with_offset.or_else(|| Offset::UTC.to_timestamp(without()?).ok()).map(Timestamp::as_microsecond);
     micros.and_then(|micros| u64::try_from(micros).ok()).map(Moment::At).ok_or_else(|| {
         format!("\"{text}\" is not a valid time: write it as 2026-12-20 22:15:00 (UTC) or 2026-12-20T22:15:00+01:00, or 10m for ten minutes ago")
     })
-}
-
-/// Whether the UTC offset has PostgreSQL's short form, `+01` for `+01:00`.
-fn has_short_offset(text: &str) -> bool {
-    let tail = text.len().checked_sub(3).and_then(|at| text.get(at..));
-    text.contains('T') && tail.is_some_and(|tail| tail.starts_with(['+', '-']))
 }
 
 /// Parses `90s`, `10m`, `2h` or `3d`, with or without ` ago`, into seconds.
@@ -96,8 +89,7 @@ pub fn parse_duration_or_never(text: &str) -> Result<Option<u64>, String> {
 
 /// Formats Unix time in milliseconds as an ISO 8601 UTC timestamp.
 pub fn time(at_ms: u64) -> String {
-    let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
-    at.map_or_else(|| "-".to_owned(), |at| at.format("%Y-%m-%dT%H:%M:%S%.3fZ").to_string())
+    utc::format(at_ms.saturating_mul(1000), "%Y-%m-%dT%H:%M:%S%.3fZ")
 }
 
 /// Shortens an ISO 8601 timestamp to whole seconds, for tables.
@@ -125,6 +117,8 @@ mod tests {
         for text in [
             "2026-12-20 22:15:00",
             "2026-12-20 22:15",
+            "2026-12-20T22:15",
+            "2026-12-20t22:15:00z",
             " 2026-12-20T22:15:00Z ",
             "2026-12-20T23:15:00+01:00",
             "2026-12-20 23:15:00+01",
@@ -132,6 +126,8 @@ mod tests {
         ] {
             assert_eq!(parse(text), at, "{text}");
         }
+        assert_eq!(parse("2027-1-5 7:05"), parse("2027-01-05 07:05:00"));
+        assert_eq!(time(1_797_804_900_000), "2026-12-20T22:15:00.000Z");
         assert_eq!(parse("2026-12-20"), Ok(Moment::At(1_797_724_800 * MICROS_PER_SECOND)));
         for fraction in
             ["2026-12-20T22:15:00.25Z", "2026-12-20 17:15:00.25 -05:00", &text(1_797_804_900_250_000)]

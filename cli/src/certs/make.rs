@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use chrono::{DateTime, Datelike, Utc};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::Offset;
 use rcgen::{
     BasicConstraints, Certificate, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose,
     IsCa, Issuer, KeyPair, KeyUsagePurpose,
@@ -69,15 +71,15 @@ fn params(
     params.distinguished_name.push(DnType::CommonName, name);
     let midnight = |time: SystemTime| {
         let day = date(time);
-        rcgen::date_time_ymd(day.year(), day.month() as u8, day.day() as u8)
+        rcgen::date_time_ymd(day.year().into(), day.month() as u8, day.day() as u8)
     };
     (params.not_before, params.not_after) = (midnight(now - DAY), midnight(ends));
     Ok(params)
 }
 
-fn date(time: SystemTime) -> DateTime<Utc> {
+fn date(time: SystemTime) -> Date {
     let seconds = time.duration_since(UNIX_EPOCH).map_or(0, |time| time.as_secs());
-    DateTime::from_timestamp(seconds as i64, 0).unwrap_or_default()
+    Offset::UTC.to_datetime(Timestamp::from_second(seconds as i64).unwrap_or(Timestamp::MAX)).date()
 }
 
 /// Returns the certificate's expiry date. The certificate expires at 00:00 on that date.
@@ -88,5 +90,5 @@ pub(super) fn last_day(path: &Path) -> Result<String, TlsError> {
 
 /// Formats a time as a UTC date.
 pub(crate) fn day(time: SystemTime) -> String {
-    date(time).format("%Y-%m-%d").to_string()
+    date(time).to_string()
 }

@@ -41,6 +41,5 @@ pub const STALLED_AFTER_S: u64 = 15;
 
 /// Formats Unix time in seconds as UTC.
 fn utc(seconds: u64, form: &str) -> String {
-    let time = i64::try_from(seconds).ok().and_then(|seconds| chrono::DateTime::from_timestamp(seconds, 0));
-    time.map_or_else(|| "-".to_owned(), |time| time.format(form).to_string())
+    sextant_node::utc::format(seconds.saturating_mul(1_000_000), form)
 }

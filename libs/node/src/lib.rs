@@ -5,7 +5,7 @@
 //! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`], [`router_protocol`], [`sql_startup`] and
 //! [`client_switch`] have what routers and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
 //! [`routes`] is the table of HTTP routes, and [`small_file`] reads the files that SQL can name. [`certificate_expiry`] watches the
-//! certificates in use.
+//! certificates in use, and [`utc`] formats times.
 //!
 //! This crate is independent of process roles. Invariants: a data folder is used by at most one process at a time, and only by the
 //! role and cluster that first wrote to it ([`identity`]). Unknown configuration keys are rejected ([`config`]). Invalid data from
@@ -59,6 +59,7 @@ pub mod tick;
 pub mod tries;
 pub mod units;
 pub mod usage;
+pub mod utc;
 
 /// A boxed future.
 ///

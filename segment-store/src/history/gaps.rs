@@ -47,8 +47,8 @@ fn name_of(SegmentId { volume, pg }: SegmentId) -> String {
 }
 
 fn time_text(second: Option<u32>) -> String {
-    let time = second.and_then(|second| chrono::DateTime::from_timestamp(second.into(), 0));
-    time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string())
+    let time = second.map(|second| sextant_node::utc::text(u64::from(second) * 1_000_000));
+    time.map_or_else(|| "an unknown time".to_owned(), |time| format!("{time} UTC"))
 }
 
 /// Reports whether a group's present can be restored. `own` is its list, if this node archives it.

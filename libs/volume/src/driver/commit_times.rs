@@ -61,9 +61,10 @@ impl Driver {
     fn follow_agreed_time(&self, time: AgreedTime, now: HostTime) {
         let mut clock = self.commit_clock.borrow_mut();
         if let Some(since) = clock.undated_since() {
-            let since = chrono::DateTime::from_timestamp_micros(since as i64).unwrap_or_default();
+            let since = sextant_node::utc::text(since);
             let name = &self.setup.name;
-            let what = format!("volume \"{name}\" has undated commits after {since}: the clocks went back");
+            let what =
+                format!("volume \"{name}\" has undated commits after {since} UTC: the clocks went back");
             conditions::raise_for(Kind::PastArchiveGap, name, what, UNDATED_REPORTED_FOR);
         }
         // Of two possible times the earlier is safer, because a stamp in the future cannot be taken back.

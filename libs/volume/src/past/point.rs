@@ -101,10 +101,7 @@ pub enum PointError {
 }
 
 fn explain_undated(period: &UndatedPeriod) -> String {
-    let text = |micros: u64| {
-        let time = chrono::DateTime::from_timestamp_micros(micros as i64).unwrap_or_default();
-        format!("'{}+00'", time.naive_utc())
-    };
+    let text = |micros| format!("'{}+00'", sextant_node::utc::text(micros));
     format!(
         "the cluster's clocks had gone back at that time, so it is unknown which commits preceded it. \
          Nothing is lost: ask for {} to get none of the commits in doubt, or for {} to get all",
