@@ -57,7 +57,7 @@ impl Report {
             controller_hosts: facts.endpoints.hosts.iter().copied().filter(|_| needs_hosts).collect(),
             stale_nodes: facts.nodes.keys().copied().filter(is_stale).collect(),
             replica_lags_s: view.standbys.iter().filter_map(|standby| replica_lag(standby, facts)).collect(),
-            is_upgrade_unfinished: has_data && view.level < FeatureLevel::DISASTER_RECOVERY,
+            is_upgrade_unfinished: has_data && view.level < FeatureLevel::CURRENT,
             absences: facts.absences.clone(),
             registered: registered.clone(),
             purge: view.volumes.iter().flat_map(|volume| purge_of(volume, facts, purge)).collect(),

@@ -77,8 +77,10 @@ fn members_that_restart_with_empty_folders_are_no_healthy_cluster() {
 #[test]
 fn an_unfinished_upgrade_is_a_notice() {
     let mut facts = cluster();
-    facts.view.level = FeatureLevel::ENDPOINTS;
-    assert_eq!((problems(&facts), notices(&facts)), (vec![], vec!["upgrade_unfinished"]));
+    for level in [FeatureLevel::ENDPOINTS, FeatureLevel(FeatureLevel::CURRENT.0 - 1)] {
+        facts.view.level = level;
+        assert_eq!((problems(&facts), notices(&facts)), (vec![], vec!["upgrade_unfinished"]));
+    }
 }
 
 #[test]

@@ -31,7 +31,7 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
 fn unfinished_upgrade() -> Problem {
     let texts = [
         "Writes continue",
-        "Nothing is lost, but data folders that are restored from old copies would not be noticed",
+        "Nothing is lost, but the features and safeguards of the later levels are off",
         "Run `sextant finish-upgrade` once all processes run this version",
     ];
     Kind::UPGRADE_UNFINISHED.notice("cluster", "it still uses the feature level of an earlier version", texts)
