@@ -85,3 +85,15 @@ async fn a_session_that_reports_15_follows_the_rules_of_its_volume() {
     assert_eq!(sqlstate(&mut raw, "drop role clerk").await.as_deref(), Some("42501"));
     assert_eq!(sqlstate(&mut raw, "select sextant_set_postgres_version(18)").await.as_deref(), Some("42501"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn missing_features_of_later_versions_are_refused_by_name() {
+    let (_front, mut raw) = session("select sextant_set_postgres_version(18)").await;
+    let refusal = raw.ask(&query("select xmlserialize(content '<a/>' as text indent)")).await.1;
+    assert_eq!(refusal[0].field('C').as_deref(), Some("0A000"));
+    raw.ask(&query("create role copier in role pg_create_subscription; set role copier")).await;
+    let subscribe = "create subscription s connection '' publication p with (connect = false)";
+    let refusal = raw.ask(&query(subscribe)).await.1;
+    assert_eq!(refusal[0].field('C').as_deref(), Some("42501"));
+    assert!(refusal[0].field('D').is_some_and(|detail| detail.contains("pg_create_subscription")));
+}

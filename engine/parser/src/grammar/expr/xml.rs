@@ -111,6 +111,10 @@ impl<'a> Parser<'a> {
         let value = self.expression()?;
         self.expect(K::As)?;
         let ty = self.simple_type_name()?;
+        if self.is_word_at(0, "indent") {
+            let message = "XMLSERIALIZE with INDENT is not supported";
+            return Err(self.unsupported(message, self.next_token_position()));
+        }
         // PostgreSQL 18 prints this default in its dumps.
         if self.eat(K::No) {
             self.expect_word("indent")?;

@@ -15,7 +15,7 @@ use sextant_redo::Lsn;
 use sextant_session::{Notice, OpenDatabase};
 use sextant_tables::txn::{RowLock, TableLock};
 use sextant_values::lsn::format_lsn;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{PostgresVersion, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;
 use super::object::name_of;
@@ -136,7 +136,11 @@ impl Ddl<'_> {
         if creates_slot {
             self.refuse_in_block("CREATE SUBSCRIPTION ... WITH (create_slot = true)")?;
         }
-        self.must_be_superuser_to("create subscriptions")?;
+        let has_role = self.view().follows(PostgresVersion::V17);
+        self.must_be_superuser_to("create subscriptions").map_err(|error| match has_role {
+            true => error.detail("Membership in pg_create_subscription is not sufficient in Sextant."),
+            false => error,
+        })?;
         self.refuse_subscription_name(&create.name)?;
         parse_connection(&create.connection)?;
         if !connects {
