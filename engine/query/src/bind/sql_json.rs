@@ -278,6 +278,8 @@ impl Binder<'_> {
             Some(JsonBehavior::EmptyObject) => literal("{}"),
             Some(JsonBehavior::Default(value)) => self.expr(value, &Scope::default())?,
         };
-        self.coerce(value, ty, Context::Explicit)
+        // An explicit cast would truncate a default that is too long.
+        let is_assigned = ty.is_string() && matches!(behavior, Some(JsonBehavior::Default(_)));
+        self.coerce(value, ty, if is_assigned { Context::Assignment } else { Context::Explicit })
     }
 }

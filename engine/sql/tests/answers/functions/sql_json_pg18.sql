@@ -51,6 +51,9 @@ select json_value(doc, '$.n' returning numeric error on error) from items where 
 select json_value(doc, '$.z' error on empty) from items where id = 2;
 --! 22035 no SQL/JSON item found for specified path
 
+select json_value(doc, '$.z' returning varchar(2) default 'long' on empty) from items where id = 2;
+--! 22001 value too long for type character varying(2)
+
 select json_value(doc, '$.l' error on error) from items where id = 1;
 --! 2203F JSON path expression in JSON_VALUE must return single scalar item
 
