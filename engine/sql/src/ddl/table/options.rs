@@ -143,6 +143,10 @@ pub(crate) fn merge_storage_options(
         if name == "oids" && matches!(value.to_ascii_lowercase().as_str(), "false" | "off" | "0") {
             continue;
         }
+        // PostgreSQL 15.20 keeps this for itself and ignores it here, because an older pg_dump prints it.
+        if name == "pg_attver" && matches!(owner, ParameterOwner::Column) {
+            continue;
+        }
         let values =
             owner.values_of(&name).ok_or_else(|| invalid(format!("unrecognized parameter \"{name}\"")))?;
         values.check(&name, value)?;

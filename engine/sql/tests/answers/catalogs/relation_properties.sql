@@ -28,7 +28,7 @@ select relname, relpersistence from pg_class where relnamespace = 'answers'::reg
 --> scratch_id_seq|p
 --> scratch_pkey|p
 
-alter table scratch alter n set statistics 500, alter note set storage external, alter amount set (n_distinct = -0.5, n_distinct_inherited = 7), alter amount set compression pglz;
+alter table scratch alter n set statistics 500, alter note set storage external, alter amount set (n_distinct = -0.5, n_distinct_inherited = 7), alter n set (pg_attver = 24117248), alter amount set compression pglz;
 --> ALTER TABLE
 
 alter table scratch alter amount reset (n_distinct_inherited), alter id set statistics 20000;
