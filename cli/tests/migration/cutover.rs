@@ -156,3 +156,18 @@ fn the_writes_move_repeatedly_past_pools_role_settings_and_event_triggers() {
     assert!(!migration.dump(&migration.from, SCHEMA).contains("sextant_migrate"));
     migration.to.as_user("app").refuses(ORDER, FENCED);
 }
+
+#[test]
+#[ignore = "ci tier"]
+fn masking_rules_do_not_block_the_way_back() {
+    let Some(servers) = Servers::start(Source::Postgres15, &[]) else { return };
+    let migration = servers.create("shop");
+    migration.from.sql(ORDERS);
+    migration.succeeds("start");
+    migration.succeeds(WAY_BACK);
+    migration.to.sql("create extension anon; security label for anon on column orders.id is 'NOT MASKED'");
+    migration.to.sql(ORDER);
+    migration.back().succeeds("verify");
+    migration.back().succeeds(CUTOVER);
+    assert_eq!(migration.from.sql("select count(*) from orders").trim(), "1");
+}

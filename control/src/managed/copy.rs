@@ -200,6 +200,7 @@ impl Job<'_> {
         };
         (urls.is_target_locked, urls.target) = (locked.is_some(), locked);
         if !urls.is_target_locked {
+            // The upgrade may have finished between the lock and the clone.
             if recipe.is_masked {
                 return Err(upgrade_unfinished());
             }

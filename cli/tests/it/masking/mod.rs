@@ -271,3 +271,21 @@ fn the_guide_works() {
         cluster.stop();
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn the_objects_of_a_migration_stay_out_of_a_branch() {
+    let way_back = "create table t (id int primary key); insert into t values (1); create publication own for table t;
+        create schema sextant_migrate; create publication sextant_migrate_postgres for table t;
+        create function sextant_migrate.fence() returns trigger language plpgsql as 'begin return null; end';
+        create trigger sextant_migrate_fence before insert on t execute function sextant_migrate.fence();
+        create function sextant_migrate.guard() returns event_trigger language plpgsql as 'begin end';
+        create event trigger sextant_migrate_guard on ddl_command_end execute function sextant_migrate.guard()";
+    let Some((cluster, _main)) = with_parent(&[], way_back).await else { return };
+    for (kind, rows) in [("masked", "1"), ("schema-only", "0")] {
+        let branch = connect(&done(&cluster, &format!("branch create {kind} --{kind}"))).await;
+        let publications = ("select pubname, tablename from pg_publication_tables", "own|t");
+        check(&branch, &[("select count(*) from t", rows), publications]).await;
+        done(&cluster, &format!("branch diff {kind}"));
+    }
+}

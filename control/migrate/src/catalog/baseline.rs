@@ -57,7 +57,8 @@ impl Baseline {
             _ if self.skipped.contains(object) || pair.is_order_of_child(mismatch) => false,
             _ if self.is_unknown => mismatch.endangers_rows(),
             Way::Attribute(label) => !self.altered.contains(&alteration(pair, object, label)),
-            Way::OnlyInSource => true,
+            // Masking rules change no results, and most servers of PostgreSQL cannot have their extension.
+            Way::OnlyInSource => object != "EXTENSION anon",
             Way::OnlyInTarget { can_change_results } => *can_change_results || self.copied.contains(object),
         }
     }

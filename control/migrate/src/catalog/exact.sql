@@ -99,7 +99,7 @@ SELECT 0, 0, format('PUBLICATION %I', p.pubname), NULL, true, NULL,
     'schemas', (SELECT string_agg(pnnspid::regnamespace::text, ', ' ORDER BY pnnspid::regnamespace::text COLLATE "C")
                 FROM pg_publication_namespace WHERE pnpubid = p.oid),
     'comment', obj_description(p.oid, 'pg_publication')
-FROM pg_publication p;
+FROM pg_publication p WHERE NOT starts_with(p.pubname, 'sextant_migrate');
 
 -- A branch has its parent's subscriptions disabled, which a dump does not show.
 SELECT 0, 0, format('SUBSCRIPTION %I', s.subname), NULL, true, NULL,

@@ -170,8 +170,9 @@ impl Job<'_> {
     ) -> Result<()> {
         self.show(&format!("creating the tables of {name}"));
         let mut source = self.connect(source, name).await?;
-        let first =
+        let mut first =
             self.dump(&source, if plan.is_some() { Section::BeforeRows } else { Section::All }).await?;
+        source.omit_own_objects(&mut first).await?;
         let first = globals::create_database(other, name, first).await?;
         let mut target = self.connect(other, name).await?;
         globals::copy_extension_files(&mut source, &mut target).await?;
@@ -182,7 +183,8 @@ impl Job<'_> {
                     self.restore(&mut target, &first).await?;
                     self.copy_rows((&source, &target), plan, masking).await
                 };
-                let (last, ()) = tokio::try_join!(self.dump(&source, Section::AfterRows), fill)?;
+                let (mut last, ()) = tokio::try_join!(self.dump(&source, Section::AfterRows), fill)?;
+                source.omit_own_objects(&mut last).await?;
                 rows::copy_sequences(&mut source, &mut target, plan).await?;
                 self.complete_schema(&mut target, last, plan, masking.jobs).await?;
             }

@@ -23,7 +23,10 @@ const ATTEMPTS: usize = 3;
 
 /// Selects the addresses of the migration's objects outside its schema.
 const OWN_OBJECTS: &str = "SELECT 'pg_trigger'::regclass::oid, oid FROM pg_trigger WHERE starts_with(tgname, 'sextant_migrate')
-    UNION ALL SELECT 'pg_event_trigger'::regclass::oid, oid FROM pg_event_trigger WHERE starts_with(evtname, 'sextant_migrate')";
+    UNION ALL SELECT 'pg_event_trigger'::regclass::oid, oid FROM pg_event_trigger WHERE starts_with(evtname, 'sextant_migrate')
+    UNION ALL SELECT 'pg_publication'::regclass::oid, oid FROM pg_publication WHERE starts_with(pubname, 'sextant_migrate')
+    UNION ALL SELECT 'pg_publication_rel'::regclass::oid, r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = r.prpubid
+        WHERE starts_with(p.pubname, 'sextant_migrate')";
 
 /// Returns the error among the messages of `pg_dump --verbose`.
 pub(crate) fn complaint(messages: &str) -> String {
@@ -123,18 +126,25 @@ impl Server {
         self.refuse_locked_schema().await
     }
 
-    /// Removes the migration's own objects from a dump, and adds what makes it come out equal in Sextant.
-    async fn complete(&mut self, mut dumped: Vec<Entry>, catalog: &Catalog) -> Result<Vec<Entry>> {
+    /// Removes a migration's objects from a dump that has left out its schema.
+    pub(crate) async fn omit_own_objects(&mut self, dumped: &mut Vec<Entry>) -> Result<()> {
         let own = self.query(OWN_OBJECTS).await?;
         let own: BTreeSet<Address> = own
             .iter()
             .filter_map(|row| Some((row.text(0).parse().ok()?, row.text(1).parse().ok()?)))
             .collect();
+        dumped.retain(|entry| entry.address.is_none_or(|address| !own.contains(&address)));
+        Ok(())
+    }
+
+    /// Removes the migration's own objects from a dump, and adds what makes it come out equal in Sextant.
+    async fn complete(&mut self, mut dumped: Vec<Entry>, catalog: &Catalog) -> Result<Vec<Entry>> {
+        self.omit_own_objects(&mut dumped).await?;
         dumped.retain(|entry| {
             !matches!(
                 entry.definition.object.as_str(),
                 "SCHEMA public" | "ACL SCHEMA public" | "COMMENT SCHEMA public"
-            ) && entry.address.is_none_or(|address| !own.contains(&address))
+            )
         });
         dumped.sort_by_key(|entry| entry.definition.is_of_event_trigger());
         for entry in dumped.iter_mut().filter(|entry| entry.definition.is_of_event_trigger()) {
