@@ -14,7 +14,7 @@ pub(super) fn find(report: &Report) -> Option<Problem> {
             [
                 "Writes continue",
                 "Commits survive a crash or a power loss. The loss of the disk would lose all data",
-                "Start `sextant serve` with --archive, which names a bucket or a folder on another disk",
+                "Start `sextant serve` with --archive, which names a bucket or a folder on another disk than the data's",
             ],
         ),
         false => Kind::ONE_DISK.notice(
