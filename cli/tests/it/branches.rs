@@ -205,6 +205,19 @@ fn the_guide_for_pull_requests_works() {
     cluster.stop();
 }
 
+#[test]
+#[ignore = "ci tier"]
+fn the_guide_for_a_dropped_table_works() {
+    if !installed("psql") || !installed("pg_dump") {
+        return;
+    }
+    let mut cluster = Cluster::started();
+    let printed = run_guide(&cluster, "branches.md", &["Restoring a dropped table"]);
+    assert!(printed.contains("COPY 1"), "{printed}");
+    assert_eq!(names(&cluster), "main");
+    cluster.stop();
+}
+
 /// Sends a request to the controller, and returns the status and the JSON of the response.
 fn call(cluster: &Cluster, request: &str, header: &str, body: &Value) -> (u16, Value) {
     let (address, body) = (
