@@ -6,6 +6,7 @@
 # shellcheck source=.ci/debian.sh
 . .ci/debian.sh
 last_release=$(cat .ci/last-release)
+releases=(3bb25bb d182b5f 49d38ac8 "$last_release")
 sextant=$target/release/sextant fire=$target/release/sextant-fire simulator=$target/release/sextant-sim
 
 build_nothing() { :; }
@@ -37,6 +38,23 @@ build_last_release() {
     git archive "$last_release" | tar -x -C "$target/$last_release"
     (cd "$target/$last_release" && cargo build --release --locked -p sextant --target-dir target)
     build_release
+}
+# build_earlier COMMIT: builds a release without optimisation, which is quickest. The releases share their compiled dependencies.
+build_earlier() {
+    local folder=$target/earlier
+    [ ! -x "$folder/sextant-$1" ] || return 0
+    rm -rf "$folder/source"
+    mkdir -p "$folder/source"
+    # The files get the present time, or cargo would reuse the crates of another release.
+    git archive "$1" | tar -xm -C "$folder/source"
+    (cd "$folder/source" && env -u RUSTC_WORKSPACE_WRAPPER RUSTFLAGS='-Copt-level=0 -Cdebuginfo=0' CARGO_INCREMENTAL=0 \
+        cargo build --locked -p sextant --target-dir "$folder")
+    mv "$folder/debug/sextant" "$folder/sextant-$1"
+}
+build_all_releases() {
+    local release
+    for release in "${releases[@]}"; do build_earlier "$release"; done
+    build_tests
 }
 
 # Ends the slice as skipped unless these programs are installed.
@@ -139,6 +157,11 @@ readme_tests() {
     cargo test --release --workspace --no-fail-fast
 }
 
+earlier_releases() {
+    local release
+    for release in "${releases[@]}"; do .ci/earlier-release "$target/earlier/sextant-$release" "$target/debug/sextant"; done
+}
+
 fire_with_backups() {
     "$fire" --backups --seconds 180
     "$fire" --backups --tls --seconds 180 --seed 2
@@ -192,6 +215,7 @@ slice kubernetes release as_root kubernetes
 slice side-by-side last_release .ci/side-by-side "$target/$last_release/target/release/sextant" "$sextant"
 slice rolling-upgrade last_release as_root deploy/rehearse --short --hosts 3 "$target/$last_release/target/release/sextant" "$sextant"
 slice upgraded-archive last_release .ci/upgraded-archive "$target/$last_release/target/release/sextant" "$sextant"
+slice earlier-releases all_releases earlier_releases
 slice features features cargo clippy --workspace --all-targets --all-features -- --deny warnings
 
 # Faults and load.
