@@ -96,7 +96,7 @@ fn changes(database: &str, base: &Catalog, branch: &Catalog) -> Vec<Change> {
 
 impl Side {
     async fn open(&self, name: &'static str) -> Result<(Server, BTreeSet<String>)> {
-        let mut server = Server::open(name, &self.url).await?;
+        let mut server = Server::open_volume(name, &self.url).await?;
         let databases = server.databases().await?;
         Ok((server, databases.into_iter().collect()))
     }

@@ -35,6 +35,8 @@ const OPTIONAL_SETTINGS: [&str; 2] =
 
 /// The longest name of a migration, which leaves room for the suffix of its second publication.
 const NAME_CHARS_MAX: usize = 57;
+/// How long a job waits for an engine. A pod may first have to pull its image.
+const ENGINE_START_MAX: Duration = Duration::from_secs(120);
 
 pub(crate) struct Server {
     /// The flag that names this database.
@@ -58,13 +60,14 @@ pub(crate) fn parse(side: &'static str, url: &str) -> Result<ConnectionOptions> 
 }
 
 impl Server {
-    pub(crate) async fn open(side: &'static str, url: &str) -> Result<Server> {
-        Server::connect(side, parse(side, url)?, ConnectionMode::Sql).await
+    /// Opens a job's first connection to a volume. That starts its engine, which can take longer than a router holds a client.
+    pub(crate) async fn open_volume(side: &'static str, url: &str) -> Result<Server> {
+        Server::connect_within(side, parse(side, url)?, ConnectionMode::Sql, ENGINE_START_MAX).await
     }
 
     /// Opens the connection of a command, which keeps other commands out of the database.
     pub(crate) async fn open_locked(side: &'static str, url: &str) -> Result<Server> {
-        let mut server = Server::open(side, url).await?;
+        let mut server = Server::connect(side, parse(side, url)?, ConnectionMode::Sql).await?;
         server.lock_out_other_commands().await?;
         // This refuses a journal that another user could have written.
         server.has_own_schema().await.map(|_| server)
@@ -94,10 +97,20 @@ impl Server {
     }
 
     async fn connect(side: &'static str, options: ConnectionOptions, mode: ConnectionMode) -> Result<Server> {
+        Server::connect_within(side, options, mode, Duration::ZERO).await
+    }
+
+    async fn connect_within(
+        side: &'static str,
+        options: ConnectionOptions,
+        mode: ConnectionMode,
+        max_wait: Duration,
+    ) -> Result<Server> {
         let mut named = options.clone();
         named.set("application_name", "sextant migrate");
-        let connection =
-            Connection::open(&named, mode).await.map_err(|error| MigrateError::Server { side, error })?;
+        let connection = Connection::open_when_ready(&named, mode, max_wait)
+            .await
+            .map_err(|error| MigrateError::Server { side, error })?;
         let mut server = Server { side, options, connection, process_id: 0, rehashed: BTreeSet::new() };
         server.pin_settings().await?;
         server.process_id = server.row("SELECT pg_backend_pid()").await?.text(0).parse().unwrap_or_default();

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::copy::{CopyOptions, Created, Filled};
 use super::job::Job;
-use super::{ManageError, Manager, POLL_INTERVAL, RESET_SUFFIX, new_record, url, version};
+use super::{ManageError, Manager, POLL_INTERVAL, RESET_SUFFIX, new_record, url};
 use crate::branch::{BranchError, replace};
 use crate::moment::{self, Moment};
 use crate::region::drop_keeping_archive;
@@ -97,7 +97,12 @@ impl Manager {
             self.wait_for_abandoned(name).await?;
             let (id, filled) = self.build(job, new, recipe, options).await?;
             if let Some(version) = version {
-                version::set(&url::as_first_superuser(router, name, &self.notices).await, version).await?;
+                let url = url::as_first_superuser(router, name, &self.notices).await;
+                let set =
+                    job.work(&serde_json::json!({ "version": { "url": url, "version": version } })).await;
+                set.map_err(|why| {
+                    ManageError::Conflict(format!("cannot set the version, so no volume was created: {why}"))
+                })?;
             }
             self.store_recipe(name, id, filled.as_ref()).await?;
             job.finish(name, id).await?;

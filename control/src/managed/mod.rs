@@ -8,7 +8,6 @@
 //! | `copy` | fills masked and schema-only branches |
 //! | `diff` | compares schemas |
 //! | `job`, `worker` | keep others out of unfinished volumes, clean up after a failure, and run the SQL in a child process |
-//! | `version` | sets the version of an empty volume |
 //! | `list` | describes the volumes |
 //! | `url` | makes a volume's URL |
 //!
@@ -21,7 +20,6 @@ mod diff;
 mod job;
 mod list;
 mod url;
-mod version;
 mod worker;
 
 use std::hash::{BuildHasher, Hasher, RandomState};

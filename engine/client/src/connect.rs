@@ -7,10 +7,14 @@ use postgres_protocol::message::frontend;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::options::Host;
 use crate::statements::Peer;
 use crate::{ClientError, ClientResult, Connection, ConnectionOptions, tls};
+
+const CANNOT_CONNECT_NOW: &str = "57P03";
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// With these settings, the text of a value is exact and means the same on every server, no row is hidden, and no long copy is
 /// cancelled or waits for a safe snapshot. The startup packet sets the encoding.
@@ -50,19 +54,36 @@ pub enum ConnectionMode {
 
 impl Connection {
     pub async fn open(options: &ConnectionOptions, mode: ConnectionMode) -> ClientResult<Connection> {
-        let (mut reasons, limit) = (Vec::new(), options.connect_timeout()?);
-        for host in options.hosts()? {
-            let reason = match tokio::time::timeout(limit, Box::pin(open_host(options, &host, mode))).await {
-                Ok(Ok(connection)) => return Ok(connection),
-                Ok(Err(error)) => error.to_string(),
-                Err(_) => format!("no answer within {} s", limit.as_secs()),
-            };
-            reasons.push(format!(
-                "connection to server at \"{}\", port {} failed: {reason}",
-                host.address, host.port
-            ));
+        Connection::open_when_ready(options, mode, Duration::ZERO).await
+    }
+
+    /// Like [`Connection::open`], but tries again for up to `max_wait` while a server is starting or does not answer.
+    pub async fn open_when_ready(
+        options: &ConnectionOptions,
+        mode: ConnectionMode,
+        max_wait: Duration,
+    ) -> ClientResult<Connection> {
+        let (started, limit) = (Instant::now(), options.connect_timeout()?);
+        loop {
+            let (mut reasons, mut is_starting) = (Vec::new(), false);
+            for host in options.hosts()? {
+                let (reason, may_start) =
+                    match timeout(limit, Box::pin(open_host(options, &host, mode))).await {
+                        Ok(Ok(connection)) => return Ok(connection),
+                        Ok(Err(error)) => (error.to_string(), error.has_code(CANNOT_CONNECT_NOW)),
+                        Err(_) => (format!("no answer within {} s", limit.as_secs()), true),
+                    };
+                is_starting |= may_start;
+                reasons.push(format!(
+                    "connection to server at \"{}\", port {} failed: {reason}",
+                    host.address, host.port
+                ));
+            }
+            if !is_starting || started.elapsed() >= max_wait {
+                return Err(ClientError::Connect(reasons.join("; ")));
+            }
+            sleep(RETRY_INTERVAL).await;
         }
-        Err(ClientError::Connect(reasons.join("; ")))
     }
 }
 

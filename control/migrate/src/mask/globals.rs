@@ -47,8 +47,8 @@ fn statements_without_keys(script: &str) -> Result<Vec<(Statement, &str)>> {
 }
 
 /// Opens a session of the empty volume, after giving that the version of PostgreSQL.
-pub(super) async fn open_with_version(url: &str, version: u32) -> Result<Server> {
-    let mut first = Server::open("the branch", url).await?;
+pub(crate) async fn open_with_version(url: &str, version: u32) -> Result<Server> {
+    let mut first = Server::open_volume("the branch", url).await?;
     if version > FIRST_VERSION || first.behaviour_version(true).await? > FIRST_VERSION {
         first.query(&format!("SELECT pg_catalog.sextant_set_postgres_version({version})")).await?;
     }

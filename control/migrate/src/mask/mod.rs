@@ -35,6 +35,7 @@ use std::cell::RefCell;
 
 use serde::Deserialize;
 
+pub(crate) use self::globals::open_with_version;
 use self::plan::Plan;
 pub use self::report::{ColumnFate, CopyReport};
 use self::schema::Section;
@@ -83,7 +84,7 @@ struct Job<'a> {
 
 /// Returns the report. If that has problems, the target has not been changed.
 pub(crate) async fn copy<'a>(request: &'a CopyRequest, progress: &'a mut dyn Progress) -> Result<CopyReport> {
-    let mut source = Server::open("the parent", &request.source).await?;
+    let mut source = Server::open_volume("the parent", &request.source).await?;
     let version = source.behaviour_version(true).await?;
     let mut report = CopyReport::default();
     let reported_version =
@@ -143,7 +144,7 @@ impl Job<'_> {
         source.roll_back_prepared().await?;
         let mut present = None;
         if let Some(url) = &masking.present {
-            let mut server = Server::open("the parent", url).await?;
+            let mut server = Server::open_volume("the parent", url).await?;
             present = past::present_plan(&mut source, &mut server).await?;
             server.close().await;
         }
