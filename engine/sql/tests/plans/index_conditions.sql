@@ -24,6 +24,7 @@ explain (costs off) select id from orders where customer = 7 or placed + 1 = 14;
 -->   Filter: ((customer = 7) OR ((placed + 1) = 14))
 
 -- A constant operand is computed once, unless it fails.
+-- The query fails with 22012
 explain (costs off) select id from orders where placed + 1 = abs(7 - 21) or placed + 2 = 1 / 0;
 --> Seq Scan on orders
 -->   Filter: (((placed + 1) = 14) OR ((placed + 2) = (1 / 0)))

@@ -1,13 +1,15 @@
 //! Compares plans with those in the files of `tests/plans`. `UPDATE_EXPECTED=1` rewrites the plans.
 //!
 //! A file has statements that are separated by blank lines. A statement that starts with `explain` is followed by its plan, in
-//! lines that start with `-->`. If it explains a query, the query must also give the same rows without planner rewrites.
+//! lines that start with `-->`. If it explains a query, the query must also give the same rows without planner rewrites,
+//! or fail as a comment `-- The query fails with SQLSTATE` says.
 
 use std::path::Path;
 
 use super::*;
 
 const EXPLAIN: &str = "explain (costs off) ";
+const FAILS: &str = "-- The query fails with ";
 
 async fn check_file(name: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/plans");
@@ -24,8 +26,10 @@ async fn check_file(name: &str) {
         let result = client.sql(&sql).await;
         if let Some(explained) = sql.strip_prefix(EXPLAIN) {
             lines.extend(result.lines().map(|line| format!("--> {line}")));
+            if let Some(sqlstate) = block.lines().find_map(|line| line.strip_prefix(FAILS)) {
+                assert_eq!(client.err(explained).await.sqlstate, sqlstate, "{explained}");
             // A join without rewrites takes seconds, so the lower tiers check the rows of a sample.
-            if explained.starts_with("select") && blocks.len().is_multiple_of(by_tier(8, 4, 1)) {
+            } else if explained.starts_with("select") && blocks.len().is_multiple_of(by_tier(8, 4, 1)) {
                 check_rows(&mut client, explained).await;
             }
         }
