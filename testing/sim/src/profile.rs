@@ -291,7 +291,7 @@ impl Profile {
             profile.make_room_for_images();
         }
         if seed % 8 == 5 && !profile.branches {
-            profile.write_rate = Some(16 << 10);
+            profile.write_rate = Some(1 << 10);
         }
         if seed % 8 == 2 && !profile.peers_silent && !profile.archive {
             profile.add_long_absences();

@@ -11,13 +11,13 @@
 
 mod files;
 mod operation;
+pub(crate) mod rot;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
 
-use sextant_redo::{PAGE_SIZE, page};
 use sextant_segment_store::disk::{AlignedBuf, Disk, FileId, FlushMethod, LocalFuture, TransferResult};
 use tokio::sync::oneshot;
 
@@ -415,8 +415,8 @@ impl Disk for SimDisk {
         let read = self.read(file, offset, into);
         Box::pin(async move {
             let (result, mut buffer) = read.await;
-            if blind && let Ok(image) = <&mut [u8; PAGE_SIZE]>::try_from(&mut buffer[..]) {
-                page::set_checksum(image);
+            if blind {
+                rot::hide(&mut buffer);
             }
             (result, buffer)
         })

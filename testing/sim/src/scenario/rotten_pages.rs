@@ -27,6 +27,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                         node == 0 && matches!(request, Request::ReadPage { .. } | Request::ReadPages { .. })
                     }));
                     w.rot_pages(0);
+                    assert!(!w.has_good_pages(0), "the corruption has missed the images in use");
                     w.remember_now();
                 },
             ),

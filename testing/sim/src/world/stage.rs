@@ -2,15 +2,13 @@
 
 use std::collections::VecDeque;
 
-use sextant_redo::{
-    BranchCopyMode, Lsn, MembershipEpoch, PAGE_SIZE, PageId, PgId, SegmentId, VolumeEpoch, page,
-};
+use sextant_redo::{BranchCopyMode, Lsn, MembershipEpoch, PageId, PgId, SegmentId, VolumeEpoch};
 use sextant_segment_store::disk::Disk;
 use sextant_segment_store::pages::PageStoreEvent;
 
 use super::network::{Filter, MetaCut};
 use super::{Event, World};
-use crate::disk::{CrashKind, PAGES};
+use crate::disk::{CrashKind, PAGES, rot};
 use crate::invariants::{CheckResult, Violation};
 use crate::meta::{MetaRequest, node_at};
 use crate::scenario::Step;
@@ -18,12 +16,6 @@ use crate::schedule::{MS, Time};
 
 /// How long a run continues after the script's last step before all faults end.
 const AFTER: Time = 500 * MS;
-
-/// Whether a page store slot holds a valid page image.
-fn is_image(slot: &[u8]) -> bool {
-    let image = <&[u8; PAGE_SIZE]>::try_from(slot);
-    image.is_ok_and(|image| page::lsn(image) > Lsn::ZERO && page::verify(image, page::id(image)).is_ok())
-}
 
 /// A script's remaining steps and saved values.
 #[derive(Default)]
@@ -204,7 +196,7 @@ impl World {
     /// Returns the number of page images on the node's disk, including obsolete ones.
     pub(crate) fn page_images(&self, node: usize) -> usize {
         let bytes = self.nodes[node].disk.load(PAGES).ok().flatten().unwrap_or_default();
-        bytes.chunks_exact(PAGE_SIZE).filter(|slot| is_image(slot)).count()
+        rot::count_images(&bytes)
     }
 
     /// Whether the node's page store has done this since its last restart.
@@ -214,10 +206,7 @@ impl World {
 
     /// Flips a bit in every page image on the node's disk.
     pub(crate) fn rot_pages(&mut self, node: usize) {
-        self.nodes[node].disk.edit_file(PAGES, |bytes| {
-            let slots = bytes.chunks_exact_mut(PAGE_SIZE).filter(|slot| is_image(slot));
-            slots.for_each(|slot| slot[PAGE_SIZE / 2] ^= 1);
-        });
+        self.nodes[node].disk.edit_file(PAGES, rot::corrupt_images);
     }
 
     /// Whether the node can build the latest version of every page.
