@@ -181,14 +181,18 @@ fn a_log_file_larger_than_linux_moves_at_once_is_read_back() {
     let (cluster, id) = block_on(registered(&client, addr));
     block_on(ask(addr, cluster, id, create));
     node.stop().expect("stops when told to");
+    // The metadata service does not know the volume, so it would refuse all requests once the node reports it.
+    service.stop();
     let again = large();
-    let addr = again.listen;
+    let (addr, http) = (again.listen, again.http.to_string());
     let node = segment(again);
-    assert_eq!(block_on(registered(&client, addr)).1, id);
+    block_on(eventually("the node has read its log", async || {
+        http_get::health(&http, Duration::from_secs(5)).await.ok()?["detail"]["log_active_file"].as_u64()
+    }));
     let replies = block_on(ask(addr, cluster, id, Request::Status));
+    assert_eq!(replies[0], Reply::Hello { cluster, node: id });
     assert!(matches!(&replies[1], Reply::Status(states) if states.len() == 1 && states[0].epochs == epochs));
     node.stop().expect("stops when told to");
-    service.stop();
 }
 
 /// Copies a data folder, as when moving or restoring a node. A running node renames log files, so the copy restarts if a file
