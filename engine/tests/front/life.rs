@@ -180,3 +180,27 @@ async fn a_lost_volume_ends_everything_and_acknowledges_nothing() {
     let error = in_time(engine.ended).await.expect("no panic").expect_err("lost");
     assert!(error.is_fenced(), "{error}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_client_tries_again_only_while_the_server_is_starting() {
+    use sextant_client::{Connection, ConnectionMode, ConnectionOptions};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let port = listener.local_addr().expect("an address").port();
+    let server = async {
+        for refusal in ["57P03\0Mstarting", "57P03\0Mstarting", "28000\0Munknown role"] {
+            let (mut stream, _) = listener.accept().await.expect("a client");
+            let length = stream.read_u32().await.expect("a length") as usize;
+            stream.read_exact(&mut vec![0; length - 4]).await.expect("the startup packet");
+            let error = crate::front::raw::message('E', format!("SFATAL\0C{refusal}\0\0").as_bytes());
+            stream.write_all(&error).await.expect("sent");
+        }
+    };
+    let options = format!("host=127.0.0.1 port={port} user=job sslmode=disable");
+    let options = ConnectionOptions::parse(&options).expect("options");
+    let client = Connection::open_when_ready(&options, ConnectionMode::Sql, sextant_testkit::DEADLINE);
+    let (outcome, ()) = crate::front::harness::in_time(async { tokio::join!(client, server) }).await;
+    let error = outcome.map(drop).expect_err("a refusal").to_string();
+    assert!(error.contains("unknown role"), "{error}");
+}

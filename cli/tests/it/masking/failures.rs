@@ -99,16 +99,3 @@ async fn nobody_connects_to_an_unfinished_branch_and_a_killed_job_leaves_nothing
     wait_until("only the archive of main is left", || archived() == 1);
     cluster.stop();
 }
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "ci tier"]
-async fn jobs_wait_for_engines_that_start_later_than_the_router_gives_up() {
-    let Some((cluster, _main)) = with_parent(&["--hold-ms", "1"], "create table t (n int)").await else {
-        return;
-    };
-    for command in
-        ["branch create staging --masked", "branch diff staging", "volume create empty --postgres-version 17"]
-    {
-        done(&cluster, command);
-    }
-}

@@ -43,8 +43,11 @@ impl Cluster {
         let (data, port) = (self.data().display().to_string(), self.port().to_string());
         let log_file_bytes = LOG_FILE_BYTES.to_string();
         let own = ["dev", "--data", &data, "--base-port", &port, "--log-file-bytes", &log_file_bytes];
-        let hold = if options.contains(&"--hold-ms") { &[][..] } else { &[ROUTER_HOLD] };
-        [&own[..], hold, options, small_cache(options)].concat().into_iter().map(str::to_owned).collect()
+        [&own[..], &[ROUTER_HOLD], options, small_cache(options)]
+            .concat()
+            .into_iter()
+            .map(str::to_owned)
+            .collect()
     }
 
     /// Builds the `sextant dev` command for this cluster.
