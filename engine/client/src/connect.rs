@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use postgres_protocol::message::frontend;
+use sextant_values::sqlstate::CANNOT_CONNECT_NOW;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
@@ -13,7 +14,6 @@ use crate::options::Host;
 use crate::statements::Peer;
 use crate::{ClientError, ClientResult, Connection, ConnectionOptions, tls};
 
-const CANNOT_CONNECT_NOW: &str = "57P03";
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// With these settings, the text of a value is exact and means the same on every server, no row is hidden, and no long copy is
