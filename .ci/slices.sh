@@ -33,6 +33,12 @@ build_dist_and_tests() {
 }
 build_from_git() { .ci/installed --git --build; }
 build_features() { cargo clippy --workspace --all-targets --all-features; }
+build_fuzzers() {
+    command -v cargo-fuzz > /dev/null || cargo install --locked cargo-fuzz
+    fuzz build
+    build_tests
+    cargo build --workspace --bin seeds --test it
+}
 build_last_release() {
     mkdir -p "$target/$last_release"
     git archive "$last_release" | tar -x -C "$target/$last_release"
@@ -170,6 +176,18 @@ simulator_scenarios() {
     "$simulator" --scenarios
     "$simulator" --mutants
 }
+# fuzz COMMAND ARGUMENT...: runs cargo-fuzz, whose coverage instrumentation needs unstable options of the compiler.
+fuzz() {
+    RUSTC_BOOTSTRAP=1 cargo fuzz "$1" --fuzz-dir testing/fuzz --target-dir "$target/fuzz" --sanitizer none --codegen-units 16 "${@:2}"
+}
+# Runs each fuzz target for a minute. The corpus grows from run to run.
+fuzzers() {
+    local name all status=0
+    "$target/debug/seeds" testing/fuzz/corpus
+    all=$(cargo fuzz list --fuzz-dir testing/fuzz)
+    for name in $all; do fuzz run "$name" -- -max_total_time=60 -timeout=30 -verbosity=0 -print_final_stats=1 || status=1; done
+    return "$status"
+}
 systemd() {
     require debootstrap systemd-nspawn
     deploy/test-systemd "$sextant"
@@ -235,6 +253,7 @@ slice online-rewrite release .ci/online-rewrite "$sextant" 20
 slice masking-bench release .ci/masking-bench "$sextant"
 slice large-calls release_tests env SEXTANT_TEST_TIER=long SEXTANT_ARGUMENT_MIB=64 cargo test --release --workspace --test it large_calls
 slice mutants tests .ci/models-bite
+slice fuzzers fuzzers fuzzers
 for n in 32 96; do
     slice "processors-$n" tests with_processors "$n" quick_tests_and_fire
 done
