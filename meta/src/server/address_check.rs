@@ -31,7 +31,8 @@ impl Member {
         self.looks_for_itself.store(true, Ordering::Relaxed);
         let found = self.find_itself(id, own).await;
         self.looks_for_itself.store(false, Ordering::Relaxed);
-        if !found? {
+        // The probe can time out on a busy host, which proves nothing if this process listens at that very address.
+        if !found? && own != self.config.listen {
             tracing::warn!(listen = %self.config.listen, entry = %own, "no process answers at this member's address in \
                 `peers`; if the other members cannot reach it either, it takes no part in the group");
         }
