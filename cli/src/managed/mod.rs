@@ -224,9 +224,11 @@ impl Named {
                 let (rows, tables) = (counted(report.rows, "row"), counted(report.tables, "table"));
                 format!("Copied {rows} of {tables}, with {}", counted(masked, "masked column"))
             });
-            let password = created
-                .password
-                .map(|_| "The superusers have a new password, which only this URL shows".to_owned());
+            let password = created.password.map(|_| {
+                "The superusers have a new password, which only this URL shows. Other roles have none: \
+                 set theirs with ALTER ROLE"
+                    .to_owned()
+            });
             for line in summary.iter().chain(&report.notes).chain(&password) {
                 print_error_line(&format!("sextant: {}", printable(line)));
             }
