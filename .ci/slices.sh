@@ -36,7 +36,6 @@ build_features() { cargo clippy --workspace --all-targets --all-features; }
 build_fuzzers() {
     command -v cargo-fuzz > /dev/null || cargo install --locked cargo-fuzz
     fuzz build
-    build_tests
     cargo build --workspace --bin seeds --test it
 }
 build_last_release() {

@@ -6,7 +6,7 @@ shopt -s inherit_errexit
 root=${root:?run this file through .ci/tools} folder=${folder:?} program=${program?}
 # shellcheck source=.ci/debian.sh
 . "$root/.ci/debian.sh"
-# .ci/tools sets both variables, and the other scripts that read this file do not.
+# The defaults: version 15, and the name of the script that reads this file.
 export SEXTANT_POSTGRES_VERSION=${SEXTANT_POSTGRES_VERSION:-15}
 tool=${tool:-$(basename "$0")} version=$SEXTANT_POSTGRES_VERSION
 export LC_ALL=C.UTF-8 TZ=UTC PGHOST=127.0.0.1 PGPORT=${SEXTANT_BASE_PORT:-24800}
