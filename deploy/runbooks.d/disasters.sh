@@ -65,7 +65,10 @@ play_old_folders() {
     each stop TERM engine
     take_command
     for node in "${nodes[@]}"; do
-        if has_finding problems stale_folder "node $node at" > /dev/null; then type_in db01 "NODE=$node; $taken"; fi
+        # Once three copies count, the other folders catch up by themselves, possibly between the check and the command.
+        if has_finding problems stale_folder "node $node at" > /dev/null; then
+            type_in db01 "NODE=$node; $taken" || printed "storage node $node has reported no stale copies"
+        fi
     done
     command_done
     eventually "health names no old folder" lacks_finding stale_folder
