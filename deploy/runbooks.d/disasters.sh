@@ -38,8 +38,6 @@ play_zone_and_node() {
     recovered
 }
 
-stale_nodes() { jq -r '.problems[] | select(.kind == "stale_folder") | .who | capture("node (?<id>[0-9]+)").id' "$work/health.json"; }
-
 scenario old-folders "disasters.md: A storage node starts from an old folder"
 play_old_folders() {
     local host node nodes=()
