@@ -82,6 +82,8 @@ leave() {
     if [ "$1" != 0 ]; then
         sextant health 2>&1 | tail -60 >&2 || true
         grep -H '^error\|ERROR\|panicked' "$work"/db*/*.log 2> /dev/null | sed "s#^$work/##" | tail -20 >&2 || true
+        # These lines tell why the writer changed.
+        grep -H 'epoch granted\| lease' "$work"/db*/{meta,engine}.log 2> /dev/null | sed "s#^$work/##" | sort -t : -k 2 | tail -30 >&2 || true
     fi
     exit "$1"
 }
