@@ -338,8 +338,9 @@ fn commits_of_both_systems_wait_for_another_zone() {
         .map(|name| figure(&printed, &format!("zones_tpcb_cached_1_clients_{name}")));
     assert!(round_trip >= 3.5, "{printed}");
     assert!([ours, ours / ratio].iter().all(|tps| *tps > 0.0 && *tps < 1000.0 / 3.5), "{printed}");
+    // Both servers get the default cache of 256 MiB, the default overhead of 192 MiB, and 2 MiB for the session.
     assert!(
-        printed.matches("of 386 MiB").count() == 2 || printed.contains("MEMORY IS NOT LIMITED"),
+        printed.matches("of 450 MiB").count() == 2 || printed.contains("MEMORY IS NOT LIMITED"),
         "{printed}"
     );
 }
