@@ -374,7 +374,8 @@ impl Server {
     }
 
     fn add_engine_flags(&self, line: &mut Line) {
-        line.path("--temp-dir", self.dir.join(TEMP_DIR)).value("--memory-bytes-max", self.sizes.statements);
+        line.path("--temp-dir", self.dir.join(TEMP_DIR))
+            .value("--memory-bytes-max", self.sizes.engine_limit());
         line.value("--drain-s", 1);
         self.settings.engine_flags.iter().for_each(|(name, value)| _ = line.value(name, value));
     }

@@ -4,6 +4,8 @@ use sextant_node::units::bytes;
 
 const MIB: u64 = 1 << 20;
 const MEMORY_MIN: u64 = 256 * MIB;
+/// The heap of an idle engine, which counts toward its memory limit.
+const IDLE_ENGINE_HEAP: u64 = 16 * MIB;
 /// The number of storage nodes.
 pub(super) const NODES: u16 = 6;
 /// The size of a log file. Each node fills two with zeros before its first write.
@@ -25,6 +27,11 @@ pub(super) struct Sizes {
 }
 
 impl Sizes {
+    /// Returns the engine's `memory_bytes_max`. The idle heap is part of what the processes themselves take.
+    pub(super) fn engine_limit(&self) -> u64 {
+        self.statements + IDLE_ENGINE_HEAP
+    }
+
     /// Sizes everything for `memory`, by default half of what is `available`. `page_cache` overrides the engine's share.
     pub(super) fn new(
         memory: Option<u64>,

@@ -8,7 +8,7 @@ use sextant_testkit::cluster::StandaloneProcess;
 use sextant_testkit::faults::{FileSystem, SmallDisk};
 use sextant_testkit::{
     Ports, installed, output, program, scratch_folder, signal, tool_command, wait_for, wait_for_log,
-    wait_until,
+    wait_for_ok, wait_until,
 };
 use tempfile::TempDir;
 use tokio_postgres::{Client, Config, NoTls};
@@ -327,7 +327,28 @@ async fn transfers_survive_a_kill_and_a_full_disk() {
         assert_eq!(text(&client, is_balanced).await, "t");
     }
     disk.remove_ballast().expect("removed");
-    wait_until("the tables grow again", || output(&mut pgbench(&["-iq", "-s", "2"])).0.success());
+    wait_for_ok("the tables grow again", || {
+        let (status, printed) = output(&mut pgbench(&["-iq"]));
+        assert!(!printed.contains("out of memory"), "{printed}");
+        status.success().then_some(()).ok_or(printed)
+    });
+    process.stop();
+}
+
+#[tokio::test]
+#[ignore = "ci tier"]
+async fn the_smallest_server_writes_more_log_than_it_has_memory_for_statements() {
+    let server = Server::new();
+    let process = server.start(&[PASSWORD], &[]);
+    let client = server.by_socket("postgres").await.expect("trusted");
+    run(&client, "CREATE TABLE t (id int, filler text)").await;
+    // The log passes each size up to 40 MiB, and a statement that needs several MiB runs at each.
+    for _ in 0..10 {
+        run(&client, "INSERT INTO t SELECT g, repeat(md5(g::text), 30) FROM generate_series(1, 4400) g")
+            .await;
+        run(&client, "ANALYZE t").await;
+    }
+    run(&client, "CREATE INDEX ON t (filler)").await;
     process.stop();
 }
 

@@ -54,6 +54,8 @@ const GRACE_AFTER_STALL: Duration = Duration::from_secs(60);
 const FEED_CACHE_DIVISOR: usize = 8;
 const FEED_BYTES_MIN: usize = 32 << 20;
 const FEED_BYTES_MAX: usize = 2 << 30;
+/// The retained log counts toward the engine's memory limit, and takes at most this fraction of it.
+const FEED_MEMORY_DIVISOR: usize = 8;
 /// A large round is encoded and written in pieces of this size.
 const WRITE_BYTES: usize = 256 << 10;
 /// The interval at which a connected follower is recorded again, in case the metadata has forgotten it.
@@ -146,7 +148,8 @@ impl ReplicationSource {
         config: &EngineConfig,
         takeover: Option<Takeover>,
     ) -> Arc<ReplicationSource> {
-        feed.set_bytes_max((config.cache_bytes / FEED_CACHE_DIVISOR).clamp(FEED_BYTES_MIN, FEED_BYTES_MAX));
+        let wanted = (config.cache_bytes / FEED_CACHE_DIVISOR).clamp(FEED_BYTES_MIN, FEED_BYTES_MAX);
+        feed.set_bytes_max(wanted.min(sextant_resources::engine_limit() / FEED_MEMORY_DIVISOR));
         Arc::new(ReplicationSource {
             feed,
             followers,

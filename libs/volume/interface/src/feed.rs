@@ -141,6 +141,12 @@ impl Feed {
         self.inner.lock().bytes_max = bytes;
     }
 
+    /// Returns the limit that [`Feed::set_bytes_max`] has set.
+    #[must_use]
+    pub fn bytes_max(&self) -> usize {
+        self.inner.lock().bytes_max
+    }
+
     /// Whether every protection group had a write quorum at the driver's last check. While that holds,
     /// replicas do not take over from this writer.
     #[must_use]

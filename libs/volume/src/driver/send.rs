@@ -66,7 +66,8 @@ impl Driver {
         core.seal_round(micros, round, shared);
         let nodes = core.nodes.len();
         (0..nodes).for_each(|node| core.flush(node));
-        let lagging = core.keep_to_budget(self.setup.tuning.retained_bytes);
+        // The feed retains the same buffers, and its limit is what the engine's memory allows.
+        let lagging = core.keep_to_budget(self.setup.tuning.retained_bytes.min(shared.feed.bytes_max()));
         drop(core);
         lagging.into_iter().for_each(|at| self.spawn_join(at));
     }
