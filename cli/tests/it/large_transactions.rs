@@ -1,4 +1,4 @@
-//! Tests that a transaction needs no memory for each row that it changes or locks.
+//! Tests that a transaction needs no memory for each row that it changes, locks, indexes or samples.
 
 use sextant_testkit::by_tier;
 use sextant_testkit::cluster::Volume;
@@ -38,6 +38,23 @@ async fn every_kind_of_change_runs_under_a_small_memory_limit() {
         let changed =
             client.execute(statement, &[]).await.unwrap_or_else(|error| panic!("{statement}: {error:?}"));
         assert_eq!(changed, count, "{statement}");
+    }
+    volume.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn maintenance_adapts_to_a_memory_limit_below_its_setting() {
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
+    let setup =
+        "CREATE TABLE t AS SELECT g AS id, repeat(md5(g::text), 12) AS key FROM generate_series(1, 30000) g";
+    client.batch_execute(setup).await.expect("the table is loaded");
+    client.batch_execute("SET sextant.session_memory_limit = '10MB'").await.expect("the limit is set");
+    for statement in
+        ["CREATE INDEX ON t (key)", "CREATE INDEX CONCURRENTLY ON t (key, id)", "ANALYZE t", "VACUUM FULL t"]
+    {
+        client.batch_execute(statement).await.unwrap_or_else(|error| panic!("{statement}: {error:?}"));
     }
     volume.stop();
 }

@@ -11,6 +11,8 @@ use sextant_values::{Datum, SqlResult};
 const ROWS: usize = 30_000;
 /// The maximum size of a sample, in bytes.
 const BYTES: usize = 32 << 20;
+/// An estimate of the memory that a sampled row takes besides its values.
+const ROW_OVERHEAD_BYTES: usize = 64;
 
 /// A random sample of a table's rows.
 pub(super) struct RowSample {
@@ -36,6 +38,8 @@ async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowId, V
     let (mut batch, mut chance) = (RowBatch::new(), Random::default());
     let mut kept: Vec<(RowId, Vec<u8>)> = Vec::new();
     let (mut places, mut held, mut seen) = (ROWS, 0, 0usize);
+    let overhead = ROW_OVERHEAD_BYTES + table.columns.len() * size_of::<Datum>();
+    let memory = sextant_resources::operator_limit();
     let mut below = |bound: usize| (chance.next_f64() * bound as f64) as usize;
     let mut scan = table.store.sample_leaves(snapshot, ROWS, &mut below).await?;
     while scan.next_batch(&table.store, &mut batch).await? {
@@ -51,7 +55,7 @@ async fn draw(table: &TableInfo, snapshot: Snapshot) -> SqlResult<(Vec<(RowId, V
                 Some(old) => held -= std::mem::replace(old, (id, bytes.to_vec())).1.len(),
                 None => kept.push((id, bytes.to_vec())),
             }
-            while held > BYTES && kept.len() > 1 {
+            while (held > BYTES || held + kept.len() * overhead > memory) && kept.len() > 1 {
                 held -= kept.swap_remove(below(kept.len())).1.len();
                 places = kept.len();
             }

@@ -232,6 +232,8 @@ impl Index {
         let (mut leaf, mut from) = (LeafRows::default(), Some(Bound::Unbounded));
         let (mut keys, mut ordered, mut found) =
             (KeyBuffer::default(), OrderedWriteProgress::default(), Vec::new());
+        // The buffer doubles as it grows.
+        let bytes_max = memory.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2);
         // The transaction that wrote the previous row, which usually wrote the next one too.
         let mut writer = None;
         while let Some(start) = from {
@@ -255,7 +257,7 @@ impl Index {
                     keys.add_entry(&key, claims);
                 }
             }
-            if keys.memory_bytes() >= memory.min(KeyBuffer::BYTES_MAX) {
+            if keys.memory_bytes() >= bytes_max {
                 // Rows that were loaded in key order need no sorting, however many there are.
                 if !keys.is_sorted() || !ordered.precedes(&keys) {
                     return Ok(None);

@@ -188,7 +188,7 @@ impl IndexMethod for IvfFlat {
             progress::enter_phase(LOADING);
             loop {
                 let (mut keys, mut bytes) = (Vec::new(), 0);
-                while bytes < options.memory
+                while bytes < options.memory.min(sextant_resources::operator_limit())
                     && let Some(more) = scan.next().await?
                 {
                     bytes += more.iter().map(|(_, key)| key.len() + 64).sum::<usize>();

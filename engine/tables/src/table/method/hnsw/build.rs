@@ -178,7 +178,9 @@ pub(super) async fn build(stored: &StoredGraph<'_>, options: BuildOptions) -> Re
     }
     let (mut scan, mut graph) = (KeyScan::new(at).await?, MemoryGraph::default());
     let (mut bytes, mut count) = (0, 0);
+    // A graph in memory is built much faster, so it may take more than a sort. Its links are not allocated yet.
     while bytes < options.memory
+        && sextant_resources::check_memory(bytes).is_ok()
         && let Some(keys) = scan.next().await?
     {
         count += keys.len() as u64;
