@@ -39,7 +39,7 @@ mod witnesses;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
@@ -167,8 +167,6 @@ struct Member {
     backup: Mutex<Option<(crate::backup::MetadataBackup, MonotonicTime)>>,
     /// A random ID that distinguishes this process from another one running under the same member id.
     process: u64,
-    /// Whether this process is currently probing its own advertised addresses to see which process answers there.
-    looks_for_itself: AtomicBool,
     /// When this member last received a message from another member.
     reached: Mutex<MonotonicTime>,
     /// The zero point of this process's monotonic time.
@@ -198,7 +196,6 @@ impl Member {
             presence: Mutex::default(),
             backup: Mutex::default(),
             process: process::random_process_id(),
-            looks_for_itself: AtomicBool::new(false),
             reached: Mutex::default(),
             epoch: Instant::now(),
             clock: Mutex::new(clock::load(&config.data)),

@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::PoisonError;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::task::JoinSet;
@@ -28,11 +27,8 @@ impl Member {
     /// that the other members have for it.
     pub(super) async fn check_no_duplicate(&self) -> Result<()> {
         let (id, own) = (self.config.id, self.own_address());
-        self.looks_for_itself.store(true, Ordering::Relaxed);
-        let found = self.find_itself(id, own).await;
-        self.looks_for_itself.store(false, Ordering::Relaxed);
         // The probe can time out on a busy host, which proves nothing if this process listens at that very address.
-        if !found? && own != self.config.listen {
+        if !self.find_itself(id, own).await? && own != self.config.listen {
             tracing::warn!(listen = %self.config.listen, entry = %own, "no process answers at this member's address in \
                 `peers`; if the other members cannot reach it either, it takes no part in the group");
         }
@@ -42,11 +38,12 @@ impl Member {
     /// Returns whether this process answers at its own address in `peers`. Fails if a different process answers.
     async fn find_itself(&self, id: u64, own: SocketAddr) -> Result<bool> {
         let others = self.config.peers.iter().filter(|(peer, _)| **peer != id).map(|(_, addr)| *addr);
-        let told = self.hello_all(others.collect()).await;
+        let told = self.hello_all(others.collect(), id).await;
         self.check_not_removed(&told)?;
         let elsewhere = told.into_iter().filter_map(|(_, hello)| hello.your_addr);
         let mut is_found = false;
-        for (addr, hello) in self.hello_all(elsewhere.chain([own]).collect()).await {
+        // These probes do not name their sender, because the process that receives them is normally this one.
+        for (addr, hello) in self.hello_all(elsewhere.chain([own]).collect(), 0).await {
             if hello.id != id {
                 return Err(MetaError::fatal(format!(
                     "`peers` says that member {id} answers at {addr}, but member {} answers there; correct `peers`",
@@ -54,6 +51,8 @@ impl Member {
                 )));
             }
             if hello.process != Some(self.process) {
+                // A request under its own id makes the running member log a warning.
+                self.hello_all([addr].into(), id).await;
                 return Err(MetaError::fatal(format!(
                     "member {id} is already running at {addr}, and this process has a copy of its data folder, or its id; nothing was \
                      changed. Two processes with one member's votes can undo committed changes: stop one of them"
@@ -66,18 +65,22 @@ impl Member {
 
     /// Logs a warning in the running member if a probe shows that a second process was started under its id.
     pub(super) fn warn_if_duplicate(&self, from: u64, caller: SocketAddr) {
-        if from == self.config.id && !self.looks_for_itself.load(Ordering::Relaxed) {
+        if from == self.config.id {
             tracing::warn!(%caller, "another process was started as this member, with a copy of its data folder or its id; it is \
                 refused. Stop it");
         }
     }
 
-    /// Sends a `Hello` request to each address concurrently, and returns the replies.
-    pub(super) async fn hello_all(&self, addresses: BTreeSet<SocketAddr>) -> Vec<(SocketAddr, MemberStatus)> {
+    /// Sends a `Hello` request from member `from`, or from a client if that is 0, to each address concurrently. Returns the replies.
+    pub(super) async fn hello_all(
+        &self,
+        addresses: BTreeSet<SocketAddr>,
+        from: u64,
+    ) -> Vec<(SocketAddr, MemberStatus)> {
         let mut asking = JoinSet::new();
         for addr in addresses {
-            let (client, id) = (self.client.clone(), self.config.id);
-            asking.spawn(async move { (addr, timeout(ANSWER, client.hello(addr, id)).await) });
+            let client = self.client.clone();
+            asking.spawn(async move { (addr, timeout(ANSWER, client.hello(addr, from)).await) });
         }
         let answers = asking.join_all().await.into_iter();
         answers.filter_map(|(addr, answer)| Some((addr, answer.ok()?.ok()?))).collect()

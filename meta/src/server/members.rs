@@ -114,7 +114,7 @@ impl Member {
         let own = self.own_address();
         let others: BTreeSet<SocketAddr> =
             self.peers().into_iter().filter(|(id, _)| *id != self.config.id).map(|(_, addr)| addr).collect();
-        let told = self.hello_all(others).await;
+        let told = self.hello_all(others, self.config.id).await;
         // Do not announce an unspecified address, or a loopback address in place of a routable one.
         let is_news = |addr: SocketAddr| {
             addr != own && !own.ip().is_unspecified() && (addr.ip().is_loopback() || !own.ip().is_loopback())
@@ -141,7 +141,7 @@ impl Member {
             }
             let others = self.peers().into_iter().chain(self.config.peers.clone());
             let others = others.filter(|(id, _)| *id != self.config.id).map(|(_, addr)| addr).collect();
-            if let Err(removed) = self.check_not_removed(&self.hello_all(others).await) {
+            if let Err(removed) = self.check_not_removed(&self.hello_all(others, self.config.id).await) {
                 return removed;
             }
         }
