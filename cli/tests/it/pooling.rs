@@ -58,6 +58,7 @@ async fn clients_keep_their_own_state_and_see_none_of_another() {
     run(&bob, "prepare mine as select 'bob'").await;
     let state = "select concat_ws(' ', current_user, coalesce(current_setting('app.tenant', true), 'unset'), current_setting('timezone'),
         host(inet_client_addr()), (select count(*) from pg_prepared_statements where statement ~ 'insert'))";
+    let listed = "select string_agg(concat_ws(' ', from_sql, statement), ', ' order by name) from pg_prepared_statements";
     let check = async || {
         for _ in 0..2 {
             assert_eq!(text(&ann, state).await, "reader ann Asia/Tokyo 127.0.0.2 1");
@@ -65,6 +66,8 @@ async fn clients_keep_their_own_state_and_see_none_of_another() {
             assert_eq!([text(&ann, "execute mine").await, text(&bob, "execute mine").await], ["ann", "bob"]);
             assert_eq!(bob.query(&all, &[]).await.expect("rows").len(), 1);
         }
+        run(&ann, "do $$ begin execute 'execute mine'; end $$").await;
+        assert_eq!(text(&bob, listed).await, "t prepare mine as select 'bob', f select * from t");
         assert_eq!(text(&ann, "select pg_backend_pid()").await, text(&bob, "select pg_backend_pid()").await);
     };
     check().await;

@@ -302,6 +302,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, mut parameters
 /// Agrees to the extensions of the protocol that a router has asked for.
 fn start_extensions(session: &mut Session, parameters: &Parameters, is_trusted: bool, wire: &mut Wire) {
     backend::parameter_status(&mut wire.out, EXTENSIONS, "on");
+    session.start_listing_reports();
     if let Some(bytes_max) = parameters.setting(RESPONSE_BYTES_MAX).and_then(|bytes| bytes.parse().ok()) {
         session.limit_responses(bytes_max, wire);
     }

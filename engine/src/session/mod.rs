@@ -476,6 +476,10 @@ impl Session {
         if tag == sextant_node::client_switch::TAG && (self.pooled.is_some() || self.reports_outcomes()) {
             return self.switch_client(&frame.body, wire);
         }
+        if tag == sextant_node::router_protocol::LISTINGS_TAG && self.statements.reports_listings {
+            self.restore_listings(&frame.body);
+            return Ok(Flow::Continue);
+        }
         if tag == sextant_node::router_protocol::COMMIT_POSITION_TAG && self.reports_outcomes() {
             return self.set_commit_position(&frame.body);
         }

@@ -12,6 +12,7 @@ use sextant_values::{Datum, SqlError, SqlResult, now_micros};
 
 use super::codes;
 use super::cursors::{Cursor, LentPortals};
+use super::routed::parse_oids;
 use super::rows::Formats;
 
 /// A prepared statement.
@@ -133,8 +134,7 @@ pub(super) struct Unprepared {
 impl Unprepared {
     fn of(switched: &SwitchedStatement<'_>) -> Unprepared {
         let (types, text) = switched.definition.split_once(';').unwrap_or_default();
-        let types = types.split(',').filter_map(|oid| oid.parse().ok()).collect();
-        Unprepared { text: text.into(), types, result: switched.result.into() }
+        Unprepared { text: text.into(), types: parse_oids(types).into(), result: switched.result.into() }
     }
 }
 
@@ -148,6 +148,8 @@ pub(super) struct Statements {
     changed: Option<Vec<Box<str>>>,
     /// The rows that `pg_prepared_statements` shows.
     listed: Arc<PreparedStatements>,
+    /// Whether the router keeps the parts of those rows that a definition lacks.
+    pub(super) reports_listings: bool,
 }
 
 impl Statements {

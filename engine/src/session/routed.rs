@@ -7,6 +7,7 @@
 //! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | a prepared statement's types and text: `23,25;select ...`; empty once it is deallocated |
 //! | `sextant.result.NAME` | the type OIDs and names of a prepared statement's result columns, if it has any |
+//! | `sextant.listing.NAME` | for `pg_prepared_statements`, the result's type OIDs and the query string of PREPARE, if any: `23,25;prepare ...` |
 //! | `sextant.described` | the unnamed statement's parameter types, a semicolon and its result columns, when it is described |
 //! | `sextant.kept` | session state that cannot move to another engine; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
@@ -18,13 +19,19 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use sextant_node::router_protocol::IDLE_LIMIT;
+use sextant_node::router_protocol::{IDLE_LIMIT, LISTING};
+use sextant_pgwire::packet;
 use sextant_redo::Lsn;
+use sextant_sql::PreparedStatements;
 
 use super::Session;
 use super::portal::Statement;
 use super::settings::ReportedSettings;
 use crate::wire::backend::parameter_status;
+
+/// The longest query string that follows a statement of PREPARE. One script can have many such statements, each of which has the
+/// whole script as its query string.
+const SOURCE_BYTES_MAX: usize = 64 << 10;
 
 /// The session state last reported to the router.
 #[derive(Clone, Default)]
@@ -46,9 +53,28 @@ pub(super) fn result_columns(statement: &Statement) -> String {
     columns.map(|column| format!("{} {}", column.type_oid, column.name)).collect::<Vec<_>>().join(",")
 }
 
+fn format_oids(oids: impl IntoIterator<Item = u32>) -> String {
+    oids.into_iter().map(|oid| oid.to_string()).collect::<Vec<_>>().join(",")
+}
+
+pub(super) fn parse_oids(list: &str) -> Vec<u32> {
+    list.split(',').filter_map(|oid| oid.parse().ok()).collect()
+}
+
 fn parameter_types(statement: &Statement) -> String {
-    let types = statement.with_parameters().map(|plan| plan.parameter_oids().map(|oid| oid.to_string()));
-    types.into_iter().flatten().collect::<Vec<_>>().join(",")
+    format_oids(statement.with_parameters().into_iter().flat_map(|plan| plan.parameter_oids()))
+}
+
+/// Returns the value of `sextant.listing.NAME`, unless the statement's definition says everything.
+fn listing(listed: &PreparedStatements, name: &str, statement: &Statement) -> Option<String> {
+    let (info, result_types) = (listed.get(name)?, listed.result_types(name).unwrap_or_default());
+    let source = match (info.from_sql, &statement.parsed) {
+        (false, _) if result_types.is_empty() => return None,
+        (false, _) => "",
+        (true, Some(parsed)) if info.statement.len() > SOURCE_BYTES_MAX => parsed.unmasked_text(),
+        (true, _) => &info.statement,
+    };
+    Some(format!("{};{source}", format_oids(result_types)))
 }
 
 /// Returns the value of `sextant.prepared.NAME`.
@@ -68,6 +94,22 @@ impl Session {
         }
     }
 
+    /// Starts reporting `sextant.listing.NAME`, which would make a router of release 0.4.0 pin the session.
+    pub(crate) fn start_listing_reports(&mut self) {
+        self.statements.reports_listings = true;
+    }
+
+    /// Handles the message that returns the values of `sextant.listing.NAME`.
+    pub(super) fn restore_listings(&self, mut body: &[u8]) {
+        while !body.is_empty() {
+            let (name, rest) = packet::text(body);
+            let (value, rest) = packet::text(rest);
+            let (types, source) = value.split_once(';').unwrap_or_default();
+            self.context.prepared_statements().restore_listing(name, parse_oids(types), source);
+            body = rest;
+        }
+    }
+
     /// Reports what the client is told about the unnamed statement, which it may bind on another connection.
     pub(super) fn report_unnamed_description(&self, statement: &Statement, out: &mut BytesMut) {
         if self.reports_outcomes() {
@@ -82,6 +124,7 @@ impl Session {
         routed.settings.report(&self.settings.lock(), |name, value| {
             parameter_status(out, &format!("sextant.set.{name}"), value);
         });
+        let listed = self.statements.reports_listings.then(|| self.context.prepared_statements());
         for (name, statement) in self.statements.take_changed() {
             let value = statement.map(|statement| definition(statement)).unwrap_or_default();
             parameter_status(out, &format!("sextant.prepared.{name}"), &value);
@@ -89,6 +132,9 @@ impl Session {
                 statement.map(|one| result_columns(one)).filter(|columns| !columns.is_empty())
             {
                 parameter_status(out, &format!("sextant.result.{name}"), &columns);
+            }
+            if let Some(value) = listed.zip(statement).and_then(|(listed, one)| listing(listed, &name, one)) {
+                parameter_status(out, &format!("{LISTING}{name}"), &value);
             }
         }
         let kept = self.unmovable_state(&mut routed.temporary);

@@ -36,6 +36,12 @@ pub const IDENTITY: &str = "sextant.identity";
 /// The type of the message that gives a pooled connection another client's identity. It has the pool's secret and the value of
 /// [`IDENTITY`] as strings, and no reply.
 pub const IDENTITY_TAG: u8 = b'i';
+/// The prefix of the ParameterStatus with what `pg_prepared_statements` shows about a statement besides its definition. The
+/// statement's name follows the prefix. A router does not interpret the value.
+pub const LISTING: &str = "sextant.listing.";
+/// The type of the message that returns these values after the statements have been handed over. It has a name and a value for each
+/// statement as strings, and no reply.
+pub const LISTINGS_TAG: u8 = b'n';
 /// The startup parameter that limits the replies to one request, in bytes. A statement that exceeds it fails before its transaction
 /// can commit, with the routine [`RESPONSE_TOO_LARGE`]. Such a session cannot use COPY.
 pub const RESPONSE_BYTES_MAX: &str = "sextant.response_bytes_max";

@@ -133,7 +133,7 @@ impl Session {
             backend.set_commit_position(state.commit);
             // An engine of release 0.3.0 must prepare them all now, which waits for the locks on their tables.
             if backend.link.reports_outcomes() {
-                backend.conn.send(state.hand_over_statements(&mut fresh));
+                backend.conn.send(state.hand_over_statements(&mut fresh, backend.link));
             }
             let restored = match backend.restore_session(state, fresh).await {
                 Ok(restored) => restored,

@@ -13,7 +13,9 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use sextant_node::client_switch::{self, POOL_PARAMETER};
-use sextant_node::router_protocol::{COMMIT_POSITION_TAG, EXTENSIONS, IDENTITY_TAG, OUTCOMES, Offer};
+use sextant_node::router_protocol::{
+    COMMIT_POSITION_TAG, EXTENSIONS, IDENTITY_TAG, LISTINGS_TAG, OUTCOMES, Offer,
+};
 use sextant_pgwire::packet::{self, HEADER, InvalidMessage};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
@@ -405,7 +407,10 @@ impl Session {
                 }
             }
             let message = self.client.input.split_to(len.min(there)).freeze();
-            if matches!(tag, client_switch::TAG | COMMIT_POSITION_TAG | IDENTITY_TAG | Offer::TAG) {
+            if matches!(
+                tag,
+                client_switch::TAG | COMMIT_POSITION_TAG | IDENTITY_TAG | LISTINGS_TAG | Offer::TAG
+            ) {
                 return Err(InvalidMessage.into());
             }
             self.client_rest = (len - message.len(), false);

@@ -188,7 +188,7 @@ impl Session {
     ) -> Result<bool, SessionEnd> {
         let state = &mut self.conversation.state;
         let secret = shared.initial.pool_secret.as_deref().unwrap_or_default();
-        backend.conn.send(state.switch_message(secret, self.opening.client, shared.held));
+        backend.conn.send(state.switch_message(secret, self.opening.client, shared.held, backend.link));
         if state.identity != shared.identity {
             // A connection that cannot be rid of another client's identity is not used.
             let Some(identity) = &state.identity else { return Ok(false) };

@@ -464,7 +464,7 @@ impl Session {
         let state = &mut self.conversation.state;
         let own = state.digests();
         if own.statements != held.statements {
-            backend.conn.send(state.hand_over_statements(&mut SessionState::default()));
+            backend.conn.send(state.hand_over_statements(&mut SessionState::default(), backend.link));
         }
         if own.settings != held.settings {
             let wanted = state.settings_only();

@@ -16,7 +16,7 @@
 //! | `sextant.pool`, `sextant.sequences` | on a pooled connection: the secret for switching clients; `currval` and `lastval` |
 //! | any other `sextant.NAME` | state that the router cannot restore, so a new session must report the same value by itself |
 //! | `sextant.login`, `sextant.grant` | the encrypted keys for re-authentication; see [`crate::login`] |
-//! | `sextant.outcomes`, `sextant.receipt`, `sextant.block`, `sextant.idle_limit`, `sextant.identity`, `sextant.placement` | see [`sextant_node::router_protocol`] |
+//! | `sextant.outcomes`, `sextant.receipt`, `sextant.block`, `sextant.idle_limit`, `sextant.identity`, `sextant.listing.NAME`, `sextant.placement` | see [`sextant_node::router_protocol`] |
 //!
 //! These messages are always in UTF-8, and are not forwarded to the client. An engine that does not send `sextant.kept` is too old for its sessions to be
 //! moved.
@@ -35,8 +35,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_node::client_switch::SwitchedStatement;
 use sextant_node::router_protocol::{
-    BLOCK, BlockReport, EXTENSIONS, GRANT, IDENTITY, IDLE_LIMIT, OFFERS, OUTCOMES, PLACEMENT, POSITION,
-    RECEIPT, RESUME, ReceiptReport,
+    BLOCK, BlockReport, EXTENSIONS, GRANT, IDENTITY, IDLE_LIMIT, LISTING, OFFERS, OUTCOMES, PLACEMENT,
+    POSITION, RECEIPT, RESUME, ReceiptReport,
 };
 use sextant_pgwire::packet;
 use sextant_pgwire::password::{Key, hmac_sha256};
@@ -58,6 +58,8 @@ const OURS: &str = "sextant.";
 struct Prepared {
     /// The parameter types and the text, as the engine has reported them.
     definition: String,
+    /// The value of `sextant.listing.NAME`, or nothing if the engine has reported none.
+    listing: String,
 }
 
 impl Prepared {
@@ -174,6 +176,10 @@ impl SessionState {
             "sextant.commit" | "sextant.sequences" | "sextant.described" => {}
             _ => self.digests = None,
         }
+        if let Some(name) = name.strip_prefix(LISTING) {
+            self.prepared.get_mut(name).into_iter().for_each(|one| value.clone_into(&mut one.listing));
+            return ParameterKind::ForRouter;
+        }
         let Some(ours) = name.strip_prefix(OURS) else {
             // The value before is the committed one, which a pooled connection may have reported to another client.
             if let Some(before) = self.told.insert(name.to_owned(), value.to_owned()) {
@@ -251,9 +257,10 @@ impl SessionState {
     fn define(&mut self, name: &str, definition: &str) {
         self.digests = None;
         self.results.remove(name);
+        let prepared = Prepared { definition: definition.to_owned(), listing: String::new() };
         match definition {
             "" => self.prepared.remove(name),
-            _ => self.prepared.insert(name.to_owned(), Prepared { definition: definition.to_owned() }),
+            _ => self.prepared.insert(name.to_owned(), prepared),
         };
     }
 
@@ -332,7 +339,8 @@ impl SessionState {
             self.told.iter().chain(set).filter(|(name, _)| *name != ACKNOWLEDGED && *name != STANDBY);
         let settings =
             digest(values.flat_map(|(name, value)| [name, value]).chain(&self.roles).map(String::as_str));
-        let statements = digest(self.statements().flat_map(|one| [one.name, one.definition, one.result]));
+        let definitions = self.statements().flat_map(|one| [one.name, one.definition, one.result]);
+        let statements = digest(definitions.chain(self.prepared.values().map(|one| one.listing.as_str())));
         *self.digests.insert(Digests { settings, statements })
     }
 

@@ -5,9 +5,11 @@ use std::net::SocketAddr;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use sextant_node::client_switch::{self, ClientSwitch, SwitchedStatement};
+use sextant_node::router_protocol::LISTINGS_TAG;
 use sextant_pgwire::packet::{self, message, put_text};
 
 use super::{ACKNOWLEDGED, AS_OF, Digests, ENCODING, OURS, STANDBY, SessionState, replaces_unnamed};
+use crate::conversation::Link;
 
 const AUTHORIZATION: &str = "session_authorization";
 /// The setting with which a statement of a restore could wait for a safe snapshot.
@@ -69,12 +71,13 @@ impl SessionState {
         (out.freeze(), answers)
     }
 
-    /// Builds the message that switches a connection to this session. `held` describes the state that the connection has.
+    /// Builds the messages that switch a connection to this session. `held` describes the state that the connection has.
     pub(crate) fn switch_message(
         &mut self,
         secret: &str,
         address: Option<SocketAddr>,
         held: Digests,
+        link: Link,
     ) -> Bytes {
         let own = self.digests();
         let switch = ClientSwitch {
@@ -84,14 +87,27 @@ impl SessionState {
             sequences: &self.sequences,
             statements: (own.statements != held.statements).then(|| self.statements().collect()),
         };
-        message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)))
+        let first = message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)));
+        if switch.statements.is_some() { self.with_listings(first, link) } else { first }
     }
 
-    /// Builds the message that hands the named statements to a new session, which prepares each at its first use.
+    /// Appends the statements' listings to a message that replaces the named statements, if the engine knows them.
+    fn with_listings(&self, first: Bytes, link: Link) -> Bytes {
+        let listed = || self.prepared.iter().filter(|(_, one)| !one.listing.is_empty());
+        if !link.has_extensions || listed().next().is_none() {
+            return first;
+        }
+        let listings = message(LISTINGS_TAG, |out| {
+            listed().flat_map(|(name, one)| [name, &one.listing]).for_each(|text| put_text(out, text));
+        });
+        [first, listings].concat().into()
+    }
+
+    /// Builds the messages that hand the named statements to a new session, which prepares each at its first use.
     /// `fresh` is that session's state, which has them afterwards.
-    pub(crate) fn hand_over_statements(&self, fresh: &mut SessionState) -> Bytes {
+    pub(crate) fn hand_over_statements(&self, fresh: &mut SessionState, link: Link) -> Bytes {
         (fresh.prepared, fresh.results) = (self.prepared.clone(), self.results.clone());
-        handover(self.statements().collect())
+        self.with_listings(handover(self.statements().collect()), link)
     }
 
     /// Builds the message that hands the unnamed statement over in the same way. Returns `None` if the client's

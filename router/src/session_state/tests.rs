@@ -133,6 +133,21 @@ fn statements_follow_the_answered_messages() {
 }
 
 #[test]
+fn listings_go_only_to_an_engine_that_knows_them() {
+    let definition = ("sextant.prepared.p", ";select 1");
+    let mut session =
+        made(&[("sextant.kept", ""), definition, ("sextant.listing.p", "23;prepare p as select 1")]);
+    assert!(!session.is_pinned());
+    assert_ne!(session.digests().statements, made(&[definition]).digests().statements);
+    let handed = |has_extensions| {
+        let link = crate::conversation::Link { has_extensions, ..Default::default() };
+        shown(&session.hand_over_statements(&mut SessionState::default(), link))
+    };
+    assert_eq!(handed(false), "r(0|1|p|;select 1) ");
+    assert_eq!(handed(true), "r(0|1|p|;select 1) n(p|23;prepare p as select 1) ");
+}
+
+#[test]
 fn a_committed_value_follows_a_change_on_another_connection() {
     let mut session = made(&[("TimeZone", "EET"), ("TimeZone", "CET")]);
     assert_eq!(shown(&session.clone().roll_back_parameters().concat()), "S(TimeZone|EET) ");

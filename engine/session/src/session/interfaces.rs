@@ -311,6 +311,8 @@ pub struct PreparedStatements {
     plans: Mutex<BTreeMap<Box<str>, SharedPlan>>,
     /// The OIDs of the result's types, for the statements that return rows.
     result_types: Mutex<BTreeMap<Box<str>, Vec<u32>>>,
+    /// The text without `PREPARE ... AS`, for the statements that PREPARE has created on another connection.
+    inner_texts: Mutex<BTreeMap<Box<str>, Arc<str>>>,
     /// The names that routines have prepared or deallocated since the session last asked.
     changed_by_routines: Mutex<BTreeSet<Box<str>>>,
 }
@@ -320,6 +322,7 @@ impl PreparedStatements {
     pub fn put(&self, name: &str, info: PreparedInfo) {
         self.listed.lock().insert(name.into(), info);
         self.result_types.lock().remove(name);
+        self.inner_texts.lock().remove(name);
     }
 
     /// Records the columns of a statement that has just been added.
@@ -329,6 +332,27 @@ impl PreparedStatements {
                 .lock()
                 .insert(name.into(), columns.iter().map(|column| column.type_oid).collect());
         }
+    }
+
+    /// Completes the row of a statement that was prepared on another connection. `source` is the query string of its PREPARE, or
+    /// empty if it was prepared by the wire protocol.
+    pub fn restore_listing(&self, name: &str, result_types: Vec<u32>, source: &str) {
+        let mut listed = self.listed.lock();
+        let Some(info) = listed.get_mut(name) else { return };
+        if !result_types.is_empty() {
+            self.result_types.lock().insert(name.into(), result_types);
+        }
+        if !source.is_empty() && !info.from_sql {
+            info.from_sql = true;
+            let inner = std::mem::replace(&mut info.statement, source.into());
+            self.inner_texts.lock().insert(name.into(), inner);
+        }
+    }
+
+    /// Returns the text and the parameter types from which a statement that has no [plan](Self::plan) is prepared.
+    pub fn definition(&self, name: &str) -> Option<(Arc<str>, Vec<u32>)> {
+        let info = self.get(name)?;
+        Some((self.inner_texts.lock().get(name).cloned().unwrap_or(info.statement), info.types))
     }
 
     pub fn result_types(&self, name: &str) -> Option<Vec<u32>> {
@@ -351,12 +375,14 @@ impl PreparedStatements {
     pub fn remove(&self, name: &str) {
         self.listed.lock().remove(name);
         self.plans.lock().remove(name);
+        self.inner_texts.lock().remove(name);
         self.result_types.lock().remove(name);
     }
 
     pub fn clear(&self) {
         self.listed.lock().clear();
         self.plans.lock().clear();
+        self.inner_texts.lock().clear();
         self.result_types.lock().clear();
     }
 

@@ -72,8 +72,8 @@ impl Runner<'_> {
         let (statement, types) = match &known {
             Some(plan) => (Some(plan.statement().clone()), plan.parameter_types_for_replanning()),
             None => {
-                let listed = statements.get(name).ok_or_else(|| undefined_statement(name))?;
-                (parse(&listed.statement)?.pop(), listed.types)
+                let (text, types) = statements.definition(name).ok_or_else(|| undefined_statement(name))?;
+                (parse(&text)?.pop(), types)
             }
         };
         let statement = statement.filter(|statement| statement.kind.needs_executor());
