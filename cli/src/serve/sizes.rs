@@ -4,6 +4,10 @@ use sextant_node::units::bytes;
 
 const MIB: u64 = 1 << 20;
 const MEMORY_MIN: u64 = 256 * MIB;
+/// What the processes take during a bulk load, besides the shares in [`Sizes`].
+const PROCESS_OVERHEAD: u64 = 320 * MIB;
+/// The least memory that is divided into those shares.
+const SHARED_MIN: u64 = 128 * MIB;
 /// The heap of an idle engine, which counts toward its memory limit.
 const IDLE_ENGINE_HEAP: u64 = 16 * MIB;
 /// The number of storage nodes.
@@ -27,7 +31,7 @@ pub(super) struct Sizes {
 }
 
 impl Sizes {
-    /// Returns the engine's `memory_bytes_max`. The idle heap is part of what the processes themselves take.
+    /// Returns the engine's `memory_bytes_max`. The idle heap is part of [`PROCESS_OVERHEAD`].
     pub(super) fn engine_limit(&self) -> u64 {
         self.statements + IDLE_ENGINE_HEAP
     }
@@ -55,8 +59,7 @@ impl Sizes {
                 bytes(available)
             ));
         }
-        // The processes themselves take this much.
-        let free = memory - MEMORY_MIN / 2;
+        let free = memory.saturating_sub(PROCESS_OVERHEAD).max(SHARED_MIN);
         let nodes = u64::from(NODES);
         Ok(Sizes {
             memory,
@@ -92,7 +95,9 @@ mod tests {
     fn the_caches_fit_in_the_memory_and_the_logs_in_a_share_of_the_disk() {
         for mib in [512, 2048, 1 << 20] {
             let sizes = Sizes::new(Some(mib * MIB), u64::MAX, None, 20 << 30).unwrap();
-            assert!(sizes.page_cache + sizes.statements + sizes.storage_memory + MEMORY_MIN / 2 <= mib * MIB);
+            assert!(
+                sizes.page_cache + sizes.statements + sizes.storage_memory + PROCESS_OVERHEAD <= mib * MIB
+            );
             assert!(sizes.log_budget * 6 <= (20 << 30) / 32);
         }
         let default_on = |mib| Sizes::new(None, mib * MIB, None, 0).map(|sizes| sizes.memory / MIB);
