@@ -328,7 +328,7 @@ async fn transfers_survive_a_kill_and_a_full_disk() {
     }
     disk.remove_ballast().expect("removed");
     wait_for_ok("the tables grow again", || {
-        let (status, printed) = output(&mut pgbench(&["-iq"]));
+        let (status, printed) = output(&mut pgbench(&["-iq", "-s", "2"]));
         assert!(!printed.contains("out of memory"), "{printed}");
         status.success().then_some(()).ok_or(printed)
     });
