@@ -58,3 +58,20 @@ async fn maintenance_adapts_to_a_memory_limit_below_its_setting() {
     }
     volume.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn an_ivfflat_build_samples_within_the_memory_limit() {
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
+    // A full sample of these vectors takes 20 MB.
+    let setup = "CREATE EXTENSION vector;
+        CREATE TABLE t AS SELECT g AS id, array_fill(g::real, ARRAY[512])::vector(512) AS v FROM generate_series(1, 10000) g;
+        SET sextant.session_memory_limit = '10MB'";
+    client.batch_execute(setup).await.expect("the table is loaded");
+    let build = "CREATE INDEX ON t USING ivfflat (v) WITH (lists = 4); SET enable_seqscan = off";
+    client.batch_execute(build).await.expect("the index is built");
+    let nearest = "SELECT id FROM t ORDER BY v <-> array_fill(700::real, ARRAY[512])::vector LIMIT 1";
+    assert_eq!(client.query_one(nearest, &[]).await.expect("the index is searched").get::<_, i32>(0), 700);
+    volume.stop();
+}

@@ -139,8 +139,7 @@ impl PendingIndexKeys {
 
     /// Whether the buffered keys must be inserted, given a limit of `most` bytes.
     pub(super) fn is_full(&self, most: usize) -> bool {
-        self.held + 2 * size_of::<u64>() * self.gained_unique_keys.len()
-            >= most.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2)
+        self.held + 2 * size_of::<u64>() * self.gained_unique_keys.len() >= KeyBuffer::full_size(most)
     }
 
     fn part(&mut self, table: &Arc<TableInfo>) -> &mut Part {

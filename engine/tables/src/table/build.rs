@@ -232,8 +232,7 @@ impl Index {
         let (mut leaf, mut from) = (LeafRows::default(), Some(Bound::Unbounded));
         let (mut keys, mut ordered, mut found) =
             (KeyBuffer::default(), OrderedWriteProgress::default(), Vec::new());
-        // The buffer doubles as it grows.
-        let bytes_max = memory.min(KeyBuffer::BYTES_MAX).min(sextant_resources::operator_limit() / 2);
+        let bytes_max = KeyBuffer::full_size(memory);
         // The transaction that wrote the previous row, which usually wrote the next one too.
         let mut writer = None;
         while let Some(start) = from {

@@ -121,6 +121,13 @@ impl KeyBuffer {
     /// The maximum size of the buffer, in bytes.
     pub const BYTES_MAX: usize = 1 << 30;
 
+    /// Returns the size at which the buffers of one statement are full, if its settings allow `memory` bytes. A buffer doubles as it
+    /// grows, so it stops at half of what the memory limits leave to one operator.
+    #[must_use]
+    pub fn full_size(memory: usize) -> usize {
+        memory.min(Self::BYTES_MAX).min(sextant_resources::operator_limit() / 2)
+    }
+
     /// Adds a key for a row. `write` appends the key to the buffer and returns whether a unique index must check it for
     /// duplicates. Nothing is added if `write` returns `None` or fails.
     pub fn push<E>(

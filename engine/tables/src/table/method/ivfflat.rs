@@ -173,7 +173,8 @@ impl IndexMethod for IvfFlat {
         options: BuildOptions,
     ) -> BoxFuture<'a, Result<u64, BuildError>> {
         Box::pin(async move {
-            let sample = self.sample(at, options.memory).await?;
+            let memory = options.memory.min(sextant_resources::operator_limit());
+            let sample = self.sample(at, memory).await?;
             progress::enter_phase("building index: performing k-means");
             let centers = Arc::new(self.cluster(sample).await?);
             let entries: Vec<Entry> = (0..)
@@ -188,7 +189,7 @@ impl IndexMethod for IvfFlat {
             progress::enter_phase(LOADING);
             loop {
                 let (mut keys, mut bytes) = (Vec::new(), 0);
-                while bytes < options.memory.min(sextant_resources::operator_limit())
+                while bytes < memory
                     && let Some(more) = scan.next().await?
                 {
                     bytes += more.iter().map(|(_, key)| key.len() + 64).sum::<usize>();
