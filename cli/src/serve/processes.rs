@@ -15,7 +15,7 @@ use sextant_redo::SegmentLayout;
 
 use super::folder::{self, CERTS_DIR, Folder, HBA_FILE, PRIVATE_HBA_FILE, State, TOKEN_FILE};
 use super::settings::{AUTO_FILE, SOCKET_DIR, Settings};
-use super::sizes::{LOG_FILE_BYTES, NODES, Sizes};
+use super::sizes::{LOG_FILE_BYTES, NODES, Sizes, small_host_warning};
 use super::web::WebPort;
 use super::{Serve, ServeError, file_error, os_user};
 use crate::certs;
@@ -93,11 +93,12 @@ impl Line {
 impl Server {
     pub(super) fn new(folder: &Folder, serve: &Serve) -> Result<Server, ServeError> {
         let (dir, state) = (folder.dir.clone(), folder.state.clone());
-        let settings = Settings::read(&dir, &serve.set).map_err(ServeError::Usage)?;
+        let mut settings = Settings::read(&dir, &serve.set).map_err(ServeError::Usage)?;
         let available = host_memory::available_bytes().map_or(1 << 30, |bytes| bytes as u64);
         let disk = disk_space::measure(&dir).map_or(0, |disk| disk.total_bytes);
         let sizes =
             Sizes::new(serve.memory, available, settings.page_cache, disk).map_err(ServeError::Usage)?;
+        settings.warnings.extend(small_host_warning(available));
         let from_environment =
             std::env::var("PGPORT").ok().filter(|port| !port.is_empty()).map(|port| port.parse());
         let port = match serve

@@ -10,6 +10,8 @@ const PROCESS_OVERHEAD: u64 = 320 * MIB;
 const SHARED_MIN: u64 = 128 * MIB;
 /// The heap of an idle engine, which counts toward its memory limit.
 const IDLE_ENGINE_HEAP: u64 = 16 * MIB;
+/// The least memory in which the processes survive a bulk load, however small their caches are.
+const BULK_LOAD_MEMORY: u64 = 512 * MIB;
 /// The number of storage nodes.
 pub(super) const NODES: u16 = 6;
 /// The size of a log file. Each node fills two with zeros before its first write.
@@ -74,6 +76,18 @@ impl Sizes {
     }
 }
 
+/// Returns a warning if the host or the container, which has `available` bytes, is too small for a bulk load.
+pub(super) fn small_host_warning(available: u64) -> Option<String> {
+    (available < BULK_LOAD_MEMORY).then(|| {
+        format!(
+            "the host or the container has {} of memory, so the kernel may kill the engine during a bulk load. Committed data would be \
+             kept. Raise the limit to {}",
+            bytes(available),
+            bytes(BULK_LOAD_MEMORY)
+        )
+    })
+}
+
 /// Parses a size with a unit. As in PostgreSQL, the units are powers of 1024.
 pub(super) fn parse(text: &str) -> Result<u64, String> {
     let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
@@ -90,6 +104,13 @@ pub(super) fn parse(text: &str) -> Result<u64, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_container_that_is_too_small_for_a_bulk_load_gets_a_warning() {
+        let warning = small_host_warning(256 * MIB).unwrap();
+        assert!(warning.contains("has 256") && warning.contains("limit to 512"), "{warning}");
+        assert_eq!(small_host_warning(512 * MIB), None);
+    }
 
     #[test]
     fn the_caches_fit_in_the_memory_and_the_logs_in_a_share_of_the_disk() {
