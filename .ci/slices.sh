@@ -77,12 +77,16 @@ as_root() {
 # tests CARGO_ARGUMENT... -- TEST_ARGUMENT...: runs tests of the long tier. Some of them measure speed, so they run one at a time.
 tests() { SEXTANT_TEST_TIER=long cargo test --workspace --no-fail-fast "$@" --include-ignored --test-threads 1; }
 
-# shard K N BINARY TEST_ARGUMENT...: runs every Nth of the selected tests of a binary, from the Kth on.
+# shard K N CARGO_ARGUMENT... -- TEST_ARGUMENT...: runs every Nth of the selected tests, from the Kth on.
 shard() {
-    local all
-    mapfile -t all < <(tests --test "$3" -- "${@:4}" --list | sed -n 's/: test$//p' | awk -v k="$1" -v n="$2" 'NR % n == k % n')
+    local all argument binaries=()
+    mapfile -t all < <(tests "${@:3}" --list | sed -n 's/: test$//p' | awk -v k="$1" -v n="$2" 'NR % n == k % n')
     [ ${#all[@]} -gt 0 ]
-    tests --test "$3" -- --exact "${all[@]}"
+    for argument in "${@:3}"; do
+        [ "$argument" != -- ] || break
+        binaries+=("$argument")
+    done
+    tests "${binaries[@]}" -- --exact "${all[@]}"
 }
 
 # Runs the test binaries that no other slice names, so that a new one is not forgotten.
@@ -259,8 +263,12 @@ done
 
 # The long tier of the tests. Together these slices run each test once.
 slice crash-points tests tests --lib -- faults::
-slice units tests tests --lib --bins -- --skip faults::
-slice models tests tests --test models --
+for n in 1 2 3; do
+    slice "units-$n" tests shard "$n" 3 --lib --bins -- --skip faults::
+done
+for n in 1 2 3 4; do
+    slice "models-$n" tests shard "$n" 4 --test models --
+done
 for level in read_committed repeatable_read serializable; do
     slice "isolation-$level" tests tests --test server -- "isolation::append::run::$level"
 done
@@ -297,16 +305,17 @@ done
 slice migrations-18 tests with SEXTANT_POSTGRES_VERSION=18 with SEXTANT_MIGRATION_SEEDS=0..10 migrations seeded::
 slice migrations-cases tests migrations --skip seeded::
 for n in 1 2 3; do
-    slice "benchmarks-$n" tests shard "$n" 3 it bench::
+    slice "benchmarks-$n" tests shard "$n" 3 --test it -- bench::
 done
 slice logical tests tests --test it -- logical::subscribing
 slice every-second tests tests --test it -- every_second
-slice masking tests tests --test it -- masking:: schema_diff::
+slice masking tests tests --test it -- masking::
+slice schema-diff tests tests --test it -- schema_diff::
 slice processors-idle tests tests --test it -- many_processors::
 slice borders-32-bits tests tests --test it -- borders:: --skip 128_tib
 slice borders-128-tib tests tests --test it -- borders::a_volume_passes_128_tib
-for n in 1 2 3 4 5 6; do
-    slice "cluster-$n" tests shard "$n" 6 it --skip bench:: --skip logical::subscribing --skip every_second \
+for n in {1..9}; do
+    slice "cluster-$n" tests shard "$n" 9 --test it -- --skip bench:: --skip logical::subscribing --skip every_second \
         --skip many_processors:: --skip borders:: --skip masking:: --skip schema_diff::
 done
 slice other-binaries tests other_binaries
