@@ -17,6 +17,7 @@ use super::datums::TextArena;
 use super::eval::Chunk;
 use super::parallel::Workers;
 use super::probe::FOUND_MAX;
+use super::stages::Stages;
 use super::{Pipeline, ROWS, VectorResult, count_omitted_rows};
 use crate::ExecCx;
 
@@ -28,8 +29,10 @@ const PIECES: u64 = 24;
 const ODD_MAX: usize = 4;
 /// Beyond `ODD_MAX`, vectorization ends once more than one in this many chunks has fallen back.
 const ODD_SHARE: usize = 8;
-/// The number of rows in a worker's first chunk. Chunks grow while they fit in a time slice, because scalar code may be slow.
-pub(super) const FIRST_ROWS: usize = 32;
+/// The most rows in a worker's first chunk. Chunks grow while they fit in a time slice, because scalar code may be slow.
+const FIRST_ROWS: usize = 32;
+/// The number of pairs that a join without an equality tests in about one time slice.
+const FIRST_PAIRS: usize = 128 * ROWS;
 
 /// The consumer of one worker's chunks.
 pub(super) trait Sink: Send + 'static {
@@ -117,8 +120,11 @@ pub(super) async fn drive<S: Sink>(
         has_gaps: AtomicBool::new(false),
         stops: AtomicBool::new(false),
     });
+    let chunk_rows = first_chunk_rows(&shared.pipeline.stages);
     let jobs = (0..count)
-        .map(|n| Worker::new(new_sink()).work(shared.clone(), (count > 1).then_some(1 + n * piece)))
+        .map(|n| {
+            Worker::new(new_sink(), chunk_rows).work(shared.clone(), (count > 1).then_some(1 + n * piece))
+        })
         .collect();
     let (mut sinks, mut gaps, mut stage_rows) = (Vec::new(), Vec::new(), StageRows::default());
     for worker in workers.run(jobs).await? {
@@ -134,6 +140,11 @@ pub(super) async fn drive<S: Sink>(
     }
     gaps.sort_unstable();
     Ok(Driven { pipeline: shared.pipeline, sinks, gaps, stage_rows })
+}
+
+/// Returns the number of rows for a worker's first chunk. A statement cannot be interrupted within a chunk.
+pub(super) fn first_chunk_rows(stages: &Stages) -> usize {
+    (FIRST_PAIRS / stages.pairs_per_row().max(1)).clamp(1, FIRST_ROWS)
 }
 
 /// Returns the number of rows for the chunk that follows one of at most `rows` rows, which started at `began` and whose stages had
@@ -165,14 +176,14 @@ struct Worker<S> {
 }
 
 impl<S: Sink> Worker<S> {
-    fn new(sink: S) -> Worker<S> {
+    fn new(sink: S, chunk_rows: usize) -> Worker<S> {
         Worker {
             sink,
             gaps: Vec::new(),
             stage_rows: StageRows::default(),
             counts: Vec::new(),
             chunks: 0,
-            chunk_rows: FIRST_ROWS,
+            chunk_rows,
         }
     }
 

@@ -104,6 +104,11 @@ impl VectorJoin {
         PROBE_COST + codes.map(VectorExpr::cost).sum::<u64>()
     }
 
+    /// Returns the number of right rows against which each left row is tested, or 0 if the join probes by a key.
+    pub(super) fn pairs_per_row(&self) -> usize {
+        if self.nested_loop.is_some() { self.right.len() } else { 0 }
+    }
+
     /// Removes and returns the hash table.
     pub(crate) fn take_table(&mut self) -> ColumnarJoinTable {
         std::mem::take(&mut self.right)

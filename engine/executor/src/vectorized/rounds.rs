@@ -11,7 +11,7 @@ use sextant_tables::yielding;
 use sextant_values::{SqlError, SqlResult};
 
 use super::datums::{DecodedRows, TextArena};
-use super::drive::{FIRST_ROWS, Sink, add_counts, next_chunk_rows};
+use super::drive::{Sink, add_counts, first_chunk_rows, next_chunk_rows};
 use super::eval::Chunk;
 use super::parallel::{Parallelism, ROWS_PER_WORKER};
 use super::stages::Stages;
@@ -62,7 +62,8 @@ impl Rounds {
     pub(super) fn new(stages: Stages, order: RowOrder) -> Rounds {
         // Without a join, handing rows to a worker costs more than it saves.
         let order = if stages.join_count() == 0 { RowOrder::Serial } else { order };
-        Rounds { stages: Arc::new(stages), order, chunk_rows: FIRST_ROWS, counts: Vec::new(), workers: 1 }
+        let chunk_rows = first_chunk_rows(&stages);
+        Rounds { stages: Arc::new(stages), order, chunk_rows, counts: Vec::new(), workers: 1 }
     }
 
     /// Passes the next rows of the source of `node` to `sinks`, which gets a sink for each further worker.

@@ -87,6 +87,11 @@ impl Stages {
         joins.chain(filters.map(|(_, filter)| filter.cost())).sum()
     }
 
+    /// Returns the most right rows against which a join without an equality tests one left row.
+    pub(super) fn pairs_per_row(&self) -> usize {
+        self.joins[..self.filled].iter().map(VectorJoin::pairs_per_row).max().unwrap_or(0)
+    }
+
     /// Adds a join of the current output, given as the expressions `left`, with right rows that have the columns `right`. Returns
     /// the join's output expressions, or `None` if it cannot be vectorized.
     pub(super) fn join(
