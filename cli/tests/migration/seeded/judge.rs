@@ -26,6 +26,8 @@ impl Dump {
         for pair in parts.windows(2).filter(|pair| pair[0].starts_with("-- ") && pair[0].contains("; Type: "))
         {
             let lines = pair[1].lines().filter(|line| !line.starts_with("SET default_table"));
+            // PostgreSQL 15.20 gives every column this option, which differs between servers. pg_dump 18.6 prints it.
+            let lines = lines.filter(|line| !line.contains(" SET (pg_attver="));
             let (header, body) = (pair[0], Vec::from_iter(lines).join("\n").trim().to_owned());
             if header.contains("; Type: TABLE DATA;") {
                 let mut lines = body.lines().skip_while(|line| !line.starts_with("COPY "));
