@@ -7,6 +7,16 @@ use crate::harness::{Database, Migration};
 /// The start of the names of the command's own objects.
 const OWN: &str = "sextant_migrate";
 
+/// Removes the option `pg_attver` from a line of a dump, and returns `None` if the line sets no other option. PostgreSQL 15.20 gives it to
+/// every column, with a value that differs between servers, and pg_dump 18.6 prints it.
+fn without_pg_attver(line: &str) -> Option<String> {
+    let Some((column, options)) = line.strip_suffix(");").and_then(|line| line.rsplit_once(" SET (")) else {
+        return Some(line.to_owned());
+    };
+    let others = Vec::from_iter(options.split(", ").filter(|option| !option.starts_with("pg_attver=")));
+    (!others.is_empty()).then(|| format!("{column} SET ({});", others.join(", ")))
+}
+
 /// The output of pg_dump.
 #[derive(Default)]
 pub(super) struct Dump {
@@ -26,8 +36,7 @@ impl Dump {
         for pair in parts.windows(2).filter(|pair| pair[0].starts_with("-- ") && pair[0].contains("; Type: "))
         {
             let lines = pair[1].lines().filter(|line| !line.starts_with("SET default_table"));
-            // PostgreSQL 15.20 gives every column this option, which differs between servers. pg_dump 18.6 prints it.
-            let lines = lines.filter(|line| !line.contains(" SET (pg_attver="));
+            let lines = lines.filter_map(without_pg_attver);
             let (header, body) = (pair[0], Vec::from_iter(lines).join("\n").trim().to_owned());
             if header.contains("; Type: TABLE DATA;") {
                 let mut lines = body.lines().skip_while(|line| !line.starts_with("COPY "));
