@@ -50,6 +50,17 @@ later=()
 [ "$version" = 15 ] || later=(--statistics)
 copy "$reference_port" "$PGPORT" inward custom "${later[@]}"
 copy "$PGPORT" "$reference_port" outward directory --jobs 2 "${later[@]}"
+# Prints which entries each entry of an archive waits for. A parallel restore fails only now and then if one of them is missing.
+# Default privileges are restored in a later pass.
+dependencies() {
+    pg_restore --list --verbose "$1" 2> /dev/null | awk '
+        /^[0-9]+;/ { id = $1 + 0; $1 = $2 = $3 = ""; name[id] = $0 }
+        /^;\tdepends on:/ { for (n = 4; n <= NF; n++) edges[id, $n] }
+        END { for (edge in edges) if (split(edge, ends, SUBSEP) && ends[2] in name) print name[ends[1]], "after", name[ends[2]] }
+    ' | grep -v '^ *DEFAULT ACL' | sort
+}
+dependencies inward.dump > inward.order
+dependencies outward.dump | diff -u --label PostgreSQL --label Sextant inward.order -
 createdb again
 pg_restore --single-transaction --no-owner --dbname again inward.dump
 

@@ -4,7 +4,7 @@ use sextant_catalog::shown_oids::shown_key;
 use sextant_catalog::{Dependency, DependencyKind, Language, ObjectId, PLPGSQL};
 use sextant_values::{Datum, SqlResult};
 
-use super::{Definition, SystemRelation, SystemScanContext, char};
+use super::{Definition, SystemRelation, SystemScanContext, char, later_constraints};
 
 pub(super) const ALL: &[Definition] = &[(
     2608,
@@ -30,6 +30,7 @@ fn dependencies(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         Some(definitions) => seen.view.dependencies_of_definitions(definitions),
         None => seen.view.all_dependencies(),
     };
+    edges.extend(later_constraints::not_null_dependencies(seen));
     // This extension has no stored definition. Tools would dump its language if that were not a member.
     if seen.sources.is_none_or(|definitions| definitions.contains(&PLPGSQL.oid)) {
         edges.push(Dependency {

@@ -1,15 +1,50 @@
 //! Shows what PostgreSQL 18 added to tables: NOT NULL constraints with names, constraints that are not enforced, keys with periods, and
 //! virtual generated columns.
 
-use sextant_catalog::{CatalogSnapshot, NotNullConstraint, Relation, TableInfo, TemporalKey};
+use sextant_catalog::{
+    CatalogSnapshot, Dependency, DependencyKind, NotNullConstraint, ObjectId, Relation, TableInfo,
+    TemporalKey,
+};
 use sextant_values::{Array, Datum, PostgresVersion, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{SystemRelation, SystemScanContext, char, put};
 
-/// Returns the `pg_constraint` rows of NOT NULL constraints. Domains have them from version 17 on, and tables from version 18 on.
+/// A NOT NULL constraint that the catalogs show.
+struct ShownNotNull {
+    own: NotNullConstraint,
+    namespace: u32,
+    /// The column or domain that it constrains.
+    subject: ObjectId,
+}
+
+/// Returns the NOT NULL constraints that the scan selects. Domains show them from version 17 on, and tables from version 18 on.
+fn shown_not_nulls(seen: &SystemScanContext<'_>) -> Vec<ShownNotNull> {
+    let mut shown = Vec::new();
+    if seen.reports(PostgresVersion::V17) {
+        shown.extend(seen.types().filter_map(|info| {
+            let own = seen.view.domain_not_null(info)?;
+            Some(ShownNotNull { own, namespace: info.namespace, subject: ObjectId::Type(info.oid) })
+        }));
+    }
+    if seen.reports(PostgresVersion::V18) {
+        for of in seen.relations() {
+            let Relation::Table(table) = of else { continue };
+            if table.is_system() {
+                continue;
+            }
+            for own in seen.view.not_null_constraints(table) {
+                let subject = ObjectId::Column(table.oid, own.column);
+                shown.push(ShownNotNull { own, namespace: table.namespace, subject });
+            }
+        }
+    }
+    shown
+}
+
+/// Returns the `pg_constraint` rows of NOT NULL constraints.
 pub(super) fn not_null_rows(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> Vec<Vec<Datum>> {
-    let row = |own: NotNullConstraint, namespace: u32, of_owner: &[(&'static str, Datum)]| {
-        let common = [
+    let row = |ShownNotNull { own, namespace, subject }| {
+        let mut set = vec![
             ("oid", Datum::Oid(own.oid())),
             ("conname", Datum::text(own.name)),
             ("connamespace", Datum::Oid(namespace)),
@@ -23,25 +58,25 @@ pub(super) fn not_null_rows(relation: &SystemRelation, seen: &SystemScanContext<
             ("coninhcount", Datum::Int4(own.parent_count as i32)),
             ("connoinherit", Datum::Bool(own.no_inherit)),
         ];
-        relation.row(&[&common, of_owner].concat())
+        if let ObjectId::Column(table, n) = subject {
+            let key = Array::from_items(SqlType::INT2, vec![Datum::Int2(n as i16 + 1)]);
+            set.extend([("conrelid", Datum::Oid(table)), ("conkey", Datum::array(key))]);
+        } else {
+            set.push(("contypid", Datum::Oid(own.owner)));
+        }
+        relation.row(&set)
     };
-    let mut rows = Vec::new();
-    for info in seen.types().filter(|_| seen.reports(PostgresVersion::V17)) {
-        let own = seen.view.domain_not_null(info);
-        rows.extend(own.map(|own| row(own, info.namespace, &[("contypid", Datum::Oid(info.oid))])));
-    }
-    for of in seen.relations().filter(|_| seen.reports(PostgresVersion::V18)) {
-        let Relation::Table(table) = of else { continue };
-        if table.is_system() {
-            continue;
-        }
-        for own in seen.view.not_null_constraints(table) {
-            let key = Array::from_items(SqlType::INT2, vec![Datum::Int2(own.column as i16 + 1)]);
-            let of_table = [("conrelid", Datum::Oid(table.oid)), ("conkey", Datum::array(key))];
-            rows.push(row(own, table.namespace, &of_table));
-        }
-    }
-    rows
+    shown_not_nulls(seen).into_iter().map(row).collect()
+}
+
+/// Returns the `pg_depend` edges of NOT NULL constraints. A parallel `pg_restore` needs them to add a NOT VALID constraint after its table's
+/// rows. DROP needs none, because the constraint is an attribute of its column or domain.
+pub(super) fn not_null_dependencies(seen: &SystemScanContext<'_>) -> impl Iterator<Item = Dependency> {
+    shown_not_nulls(seen).into_iter().map(|ShownNotNull { own, subject, .. }| Dependency {
+        dependent: ObjectId::Constraint(own.owner, own.oid()),
+        referenced: subject,
+        kind: DependencyKind::Auto,
+    })
 }
 
 /// Completes the `pg_constraint` row of any other constraint.

@@ -138,7 +138,7 @@ impl CatalogSnapshot {
                     None => ("domain constraint", ObjectId::Type(owner)),
                 };
                 let (name, owner) =
-                    (quote_if_needed(self.constraint_name(owner, oid)?), self.identify_object(owner_id)?);
+                    (quote_if_needed(&self.constraint_name(owner, oid)?), self.identify_object(owner_id)?);
                 unnamed(kind, owner.schema, format!("{name} on {}", owner.identity))
             }
             ObjectId::Trigger(owner, _) | ObjectId::Policy(owner, _) | ObjectId::Rule(owner, _) => {
@@ -297,7 +297,9 @@ impl CatalogSnapshot {
     fn kind_and_own_name(&self, object: ObjectId) -> Option<(&'static str, String)> {
         let (kind, name) = match object {
             ObjectId::Schema(oid) => ("schema", self.namespace_name(oid)?),
-            ObjectId::Constraint(owner, oid) => ("constraint", self.constraint_name(owner, oid)?),
+            ObjectId::Constraint(owner, oid) => {
+                return Some(("constraint", self.constraint_name(owner, oid)?));
+            }
             ObjectId::Trigger(_, oid) => {
                 let stored = self.trigger_clone_origin(oid).map(|(stored, _)| stored);
                 ("trigger", &*stored.or_else(|| self.trigger(oid))?.name)

@@ -9,6 +9,7 @@ use crate::objects::foreign_data::{
     ForeignKind, PG_FOREIGN_DATA_WRAPPER, PG_FOREIGN_SERVER, PG_USER_MAPPING,
 };
 use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, PG_TS_PARSER, PG_TS_TEMPLATE, TextSearchKind};
+use crate::shown_oids::shown_oid;
 use crate::{
     CatalogSnapshot, ObjectKey, PG_EXTENSION, PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLICATION_REL,
     PG_STATISTIC_EXT, PG_SUBSCRIPTION, Relation, RoutineBody, RoutineInfo,
@@ -225,7 +226,12 @@ impl CatalogSnapshot {
             PG_CLASS if part == 0 => ObjectId::Relation(oid),
             PG_CLASS => ObjectId::Column(oid, usize::try_from(part).ok()? - 1),
             PG_ATTRDEF => self.default_at(oid)?,
-            PG_CONSTRAINT => ObjectId::Constraint(self.constraint_owner(oid)?, oid),
+            PG_CONSTRAINT => match self.constraint_owner(oid) {
+                Some(owner) => ObjectId::Constraint(owner, oid),
+                None => self
+                    .not_null_by_oid(shown_oid(oid))
+                    .map(|own| ObjectId::Constraint(own.owner, own.oid()))?,
+            },
             PG_TRIGGER => ObjectId::Trigger(self.trigger_or_clone(oid)?.relation, oid),
             PG_POLICY | PG_STATISTIC_EXT | PG_PUBLICATION_REL => {
                 self.dependencies.definition((class, oid))?
@@ -264,11 +270,14 @@ impl CatalogSnapshot {
     }
 
     /// Returns the name of a constraint of the table or domain `owner`.
-    pub(super) fn constraint_name(&self, owner: u32, oid: u32) -> Option<&str> {
-        let Some(table) = self.table(owner) else {
-            let check = self.type_info(owner)?.domain()?.checks.iter().find(|check| check.oid == oid)?;
-            return Some(&check.name);
+    pub(super) fn constraint_name(&self, owner: u32, oid: u32) -> Option<String> {
+        let stored = match self.table(owner) {
+            Some(table) => table.constraints().find(|(own, _)| *own == oid).map(|(_, name)| name.to_owned()),
+            None => {
+                let checks = &self.type_info(owner)?.domain()?.checks;
+                checks.iter().find(|check| check.oid == oid).map(|check| check.name.clone())
+            }
         };
-        table.constraints().find(|(own, _)| *own == oid).map(|(_, name)| name)
+        stored.or_else(|| self.not_null_by_oid(oid).filter(|own| own.owner == owner).map(|own| own.name))
     }
 }

@@ -163,3 +163,19 @@ alter table letters alter note set storage default;
 select attname, attstorage, attcompression from pg_attribute where attrelid = 'letters'::regclass and attnum > 0 order by 1;
 --> body|e|p
 --> note|x|
+
+-- A parallel restore relies on these dependencies to add a NOT VALID constraint after its table's rows.
+create table berths (id int not null, ship text);
+--> CREATE TABLE
+
+alter table berths add constraint has_ship not null ship not valid;
+--> ALTER TABLE
+
+select pg_describe_object(classid, objid, objsubid), pg_describe_object(refclassid, refobjid, refobjsubid), deptype from pg_depend where classid = 'pg_constraint'::regclass and refobjid in ('berths'::regclass, 'weight'::regtype) order by 1;
+--> constraint again|type weight|a
+--> constraint berths_id_not_null on table berths|column id of table berths|a
+--> constraint has_ship on table berths|column ship of table berths|a
+
+select o.type, o.identity, (select refobjsubid from pg_depend where classid = 'pg_constraint'::regclass and objid = c.oid) from pg_constraint c, pg_identify_object('pg_constraint'::regclass, c.oid, 0) o where conname in ('has_ship', 'again') order by 1;
+--> domain constraint|again on answers.weight|0
+--> table constraint|has_ship on answers.berths|2
