@@ -45,7 +45,7 @@ impl Sizes {
         page_cache: Option<u64>,
         disk: u64,
     ) -> Result<Sizes, String> {
-        let memory = memory.unwrap_or((available / 2).max(available.min(2 * MEMORY_MIN)));
+        let memory = memory.unwrap_or((available / 2).max(available.min(BULK_LOAD_MEMORY)));
         if memory < MEMORY_MIN {
             return Err(format!(
                 "the server needs {} of memory, but has {}. Raise --memory or the container's limit",
