@@ -77,9 +77,10 @@ const STEPS: [Step; 6] = [
     Step {
         name: "constraints",
         title: "constraints",
+        // Only version 18 lists NOT NULL constraints, and the two sides may have different versions.
         statement: "select c.conname, c.contype, pg_get_constraintdef(c.oid) from pg_constraint c \
                     join pg_class t on t.oid = c.conrelid join pg_namespace n on n.oid = t.relnamespace \
-                    where n.nspname = 's0' and t.relname = 't1' order by 1",
+                    where n.nspname = 's0' and t.relname = 't1' and c.contype <> 'n' order by 1",
         rows: 4,
         undo: None,
     },
