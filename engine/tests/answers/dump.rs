@@ -91,10 +91,15 @@ fn is_repeatable_query(case: &Case) -> bool {
     is_query && case.answer.error.is_none() && !OF_ONE_COPY.iter().any(|word| sql.contains(word))
 }
 
-/// Whether two answers have the same error and the same rows, in any order.
+/// Whether two answers have the same error and the same rows, in any order. A row may start with the name of its own database, as those
+/// of `geometry_columns` do.
 fn is_same(one: &Answer, other: &Answer) -> bool {
+    let as_original = |row: &String| match row.split_once('|') {
+        Some((RESTORED, rest)) => format!("{ORIGINAL}|{rest}"),
+        _ => row.clone(),
+    };
     let rows = |answer: &Answer| {
-        let mut rows = answer.rows.clone();
+        let mut rows = Vec::from_iter(answer.rows.iter().map(as_original));
         rows.sort();
         rows
     };
