@@ -310,7 +310,9 @@ done
 slice logical tests tests --test it -- logical::subscribing
 slice every-second tests tests --test it -- every_second
 slice masking tests tests --test it -- masking::
-slice schema-diff tests tests --test it -- schema_diff::
+for n in 1 2 3 4; do
+    slice "schema-diff-$n" tests with "SEXTANT_SEED=$n" tests --test it -- schema_diff::
+done
 slice processors-idle tests tests --test it -- many_processors::
 slice borders-32-bits tests tests --test it -- borders:: --skip 128_tib
 slice borders-128-tib tests tests --test it -- borders::a_volume_passes_128_tib

@@ -99,7 +99,7 @@ async fn after_random_changes_the_diff_is_empty_exactly_when_the_dumps_agree() {
     let seed = std::env::var("SEXTANT_SEED").map_or(1, |seed| seed.parse().expect("a number"));
     let (mut random, mut before, mut counts) = (fastrand::Rng::with_seed(seed), dump(&urls[1]), [0, 0]);
     let patterns: Vec<&str> = CHANGES.lines().map(str::trim).collect();
-    while counts[0] + counts[1] < by_tier(30, 60, 1000) {
+    while counts[0] + counts[1] < by_tier(30, 60, 250) {
         let change = expand(patterns[random.usize(..patterns.len())], &mut random);
         if changed.batch_execute(&change).await.is_err() {
             continue;
