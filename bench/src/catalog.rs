@@ -77,10 +77,9 @@ const STEPS: [Step; 6] = [
     Step {
         name: "constraints",
         title: "constraints",
-        // Only version 18 lists NOT NULL constraints, and the two sides may have different versions.
         statement: "select c.conname, c.contype, pg_get_constraintdef(c.oid) from pg_constraint c \
                     join pg_class t on t.oid = c.conrelid join pg_namespace n on n.oid = t.relnamespace \
-                    where n.nspname = 's0' and t.relname = 't1' and c.contype <> 'n' order by 1",
+                    where n.nspname = 's0' and t.relname = 't1' order by 1",
         rows: 4,
         undo: None,
     },
@@ -94,7 +93,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let sizes = sizes(args);
     let pg_dump = command::find("pg_dump", "postgresql-client-15")?;
     let mut table = ResultTable::new("The catalog with many tables");
-    let cluster = SextantCluster::start(sextant, args.segments)?;
+    // Version 18 has more rows in its catalogs than the baseline, and an older pg_dump refuses it.
+    let cluster = SextantCluster::with_version_15(sextant, args.segments)?;
     let postgres = Postgres::start(Replication::Quorum)?;
     let sides: [&dyn SystemUnderTest; 2] = [&cluster, &postgres];
     table.configuration = sides.iter().map(|side| side.configuration()).collect();

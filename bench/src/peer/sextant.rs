@@ -134,6 +134,16 @@ impl SextantCluster {
         SextantCluster::launch(sextant, segments, &["--tls"])
     }
 
+    /// Starts a cluster whose volume follows PostgreSQL 15. An older build under comparison may have no other version, and no option.
+    pub(crate) fn with_version_15(
+        sextant: &Path,
+        segments: SegmentLayout,
+    ) -> Result<SextantCluster, BenchError> {
+        let options = ["--postgres-version", "15"];
+        let knows = has_option(sextant, "dev", options[0]);
+        SextantCluster::launch(sextant, segments, if knows { &options } else { &[] })
+    }
+
     /// Starts a cluster whose engine has a page cache of `bytes`.
     pub(crate) fn with_cache(
         sextant: &Path,
